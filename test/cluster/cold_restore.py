@@ -76,6 +76,46 @@ def _():
     same(20, new.write("t", ["more"]), "the next offset")
 
 
+@scenario("an acknowledged trim survives the loss of all disks, and --replace keeps a namesake")
+def _():
+    bucket = Bucket()
+    old = broker_of(bucket, "rollway.cold.lag.ms=600000",
+                    "remote.log.manager.task.interval.ms=600000")
+    old.create("t", **TIERED)
+    old.write("t", "abcd")
+    store_offset(old, "g", "t", 3)
+    old.restart()
+    for start in 1, 2:
+        old.delete_records("t", 0, start)
+    old.kill()
+    new = broker_of(bucket)
+    new.create("t")
+    new.write("t", ["early"])
+    assert "--replace" in new.rollway("cold", "restore", status=6)
+    for _ in range(2):
+        restore(new, "--replace")
+    same([(2, "c"), (3, "d")], values(new, "t"))
+    same([(0, "early")], values(new, "t.recreated"))
+
+
+@scenario("--point-in-time takes a job's output and its committed offset from the same backup")
+def _():
+    bucket = Bucket()
+    old = broker_of(bucket)
+    old.create("in")
+    old.create("out", **TIERED)
+    old.write("in", "ab")
+    old.write("out", "A")
+    store_offset(old, "job", "in", 1)
+    old.rollway("cluster", "backup", "backup")
+    old.write("out", "B")
+    old.stop()
+    new = broker_of(bucket)
+    assert "--point-in-time" in new.try_rollway("cluster", "restore", "backup", "--dry").stderr
+    new.rollway("cluster", "restore", "backup", "-y", "--point-in-time")
+    same(([(0, "A")], {0: 1}), (values(new, "out"), new.committed("job", "in", [0])))
+
+
 @scenario("a drill removes nothing, and afterwards a person has to say which cluster is meant")
 def _():
     bucket = Bucket()

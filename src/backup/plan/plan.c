@@ -90,7 +90,7 @@ static void join_group(struct rw_planning *p, struct rw_saved_cluster *later, si
         rw_planning_warn(p,
                          "the group %s gets the backup's positions and reads later records again, "
                          "because topics such as %s are only as new as the backup; --no-groups "
-                         "takes the bucket's",
+                         "takes the bucket's, and --point-in-time avoids duplicate output",
                          later->positions[first].group, older_topic);
     if (stays_ahead)
         rw_planning_warn(p,
@@ -111,7 +111,7 @@ static void warn_if_behind(struct rw_planning *p, const struct rw_saved_cluster 
             rw_planning_warn(
                 p,
                 "the group %s gets the backup's positions in %s, but tiered topics are "
-                "newer: if it writes to one, it may repeat its output",
+                "newer: if it writes to one, it may repeat its output; --point-in-time avoids that",
                 at->group, topic);
             return;
         }
@@ -235,6 +235,8 @@ static void add_repairs(struct rw_planning *p)
 static void add_actions(struct rw_planning *p)
 {
     add_repairs(p);
+    if (p->args->only_repairs)
+        return;
     rw_planning_add_access(p);
     p->plan.n_for_access = p->plan.n_actions;
     rw_planning_act(p, (struct rw_action){.kind = RW_DO_ADD_SCHEMAS});

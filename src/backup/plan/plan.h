@@ -8,6 +8,8 @@
 /* Is added to the name of an audit topic, as often as it takes to get one that was not saved. */
 #define RW_RESTORED_AUDIT_SUFFIX ".restored"
 
+#define RW_REPLACE_HINT "--replace restores it, and keeps the present records in another topic"
+
 struct rw_restore_args {
     const char *const *topics; /* n_topics 0: all */
     int n_topics;
@@ -17,6 +19,7 @@ struct rw_restore_args {
     bool keeps_expired;
     bool no_acls, no_groups, no_alerts, no_schemas, no_cold;
     bool takes_over, is_forced;
+    bool replaces, only_repairs;
 };
 
 static inline bool rw_restore_names(const struct rw_restore_args *args, struct rw_str topic)
@@ -32,6 +35,7 @@ static inline bool rw_restore_names(const struct rw_restore_args *args, struct r
 struct rw_present_topic {
     const char *name; /* that the saved topic gets */
     bool exists;
+    bool is_replaced; /* it then counts as absent, but has its id and settings */
     struct rw_uuid id;
     int32_t n_partitions, replicas;
     struct rw_known_settings settings;
@@ -71,6 +75,11 @@ bool rw_topic_is_of_moment(const struct rw_saved_cluster *saved, const struct rw
 /* Whether its `match` has to come from all its records. Else each partition's last one will do. */
 bool rw_restore_compares_all(const struct rw_saved_cluster *saved, const struct rw_saved_topic *was,
                              const struct rw_present_topic *is);
+/* --replace may delete it, once its records are copied. */
+bool rw_topic_is_replaceable(const struct rw_saved_topic *was, const struct rw_present_topic *is);
+/* And does, because it is not a beginning of the saved topic that is safe from producers. */
+bool rw_topic_needs_replacing(const struct rw_saved_cluster *saved,
+                              const struct rw_saved_topic *was, const struct rw_present_topic *is);
 /* The saved topic began as a copy of it. */
 bool rw_topic_is_original_of(const struct rw_saved_topic *was, const struct rw_present_topic *is);
 /* It exists, and only its `match` tells whether a mirror may continue it. */

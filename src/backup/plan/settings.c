@@ -40,7 +40,8 @@ static const struct rw_known_setting *find_present(const struct rw_planning *p,
                                                    const struct rw_planned_topic *t,
                                                    struct rw_str key)
 {
-    return rw_known_find(t->is->exists ? t->is->settings : p->present->defaults, key);
+    return rw_known_find(
+        t->is->exists || t->is->is_replaced ? t->is->settings : p->present->defaults, key);
 }
 
 static bool would_refuse_writes(const struct rw_planned_topic *t, const struct rw_known_setting *k)
@@ -89,15 +90,21 @@ static void warn_of_own(struct rw_planning *p, const struct rw_planned_topic *t,
                          had->value.p);
 }
 
+static bool may_be_given(const struct rw_planning *p, const struct rw_planned_topic *t,
+                         struct rw_str key)
+{
+    const bool gets_closed = p->saved->records != RW_RECORDS_ARE_TAKEN_UP || t->was->completed_from;
+    return is_carried_over(p, key) && !(p->args->keeps_expired && rw_str_is(key, "retention.ms")) &&
+           !(gets_closed && rw_str_is(key, RW_CLOSING_KEY));
+}
+
 /* why: the reason for a value that was not its own; else NULL. */
 static void offer(struct rw_planning *p, struct rw_planned_topic *t,
                   const struct rw_known_setting *had, const char *why)
 {
     const struct rw_known_setting *here = find_present(p, t, had->key);
     const struct rw_str key = had->key;
-    const bool gets_closed = p->saved->records != RW_RECORDS_ARE_TAKEN_UP || t->was->completed_from;
-    if (!is_carried_over(p, key) || (p->args->keeps_expired && rw_str_is(key, "retention.ms")) ||
-        (gets_closed && rw_str_is(key, RW_CLOSING_KEY)))
+    if (!may_be_given(p, t, key))
         return;
     if (p->saved->records == RW_RECORDS_ARE_MIRRORED && would_refuse_writes(t, had))
         return;
@@ -338,6 +345,16 @@ static void raise_retention(struct rw_planning *p, struct rw_planned_topic *t)
 
 /* ---- records that are copied or taken up ---- */
 
+/* They are newer than the saved ones, as in a topic that is continued. */
+static void keep_settings_of_replaced(struct rw_planning *p, struct rw_planned_topic *t)
+{
+    for (size_t i = 0; i < t->is->settings.n; i++) {
+        const struct rw_known_setting *k = &t->is->settings.at[i];
+        if (k->origin == RW_SETTING_IS_OWN && may_be_given(p, t, k->key))
+            rw_planning_set(p, &t->gets, k->key, k->value);
+    }
+}
+
 void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
 {
     struct rw_planned_topic *t = &p->plan.topics[topic];
@@ -347,6 +364,8 @@ void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
         !is_copied && !is_new && p->present->is_copy && rw_uuid_eq(t->is->id, t->was->id);
     if (rw_topic_is_written(t) && !rw_topic_has_lived_on(t->was, t->is))
         offer_all(p, t);
+    if (is_new && t->is->is_replaced)
+        keep_settings_of_replaced(p, t);
     if (is_new && (!is_copied || (rw_saved_lacks_cold(t->was) && !p->args->no_cold)))
         name_objects(p, t, RW_SOURCE_KEY, rw_objects_sources(t->was, p->arena));
     if (is_new && !is_copied)

@@ -16,6 +16,7 @@
 #include "admin/restoring.h"
 #include "backup/plan/objects.h"
 #include "base/order.h"
+#include "meta/schemas.h"
 #include "meta/tiering.h"
 
 /* ---- where a topic comes from ---- */
@@ -107,12 +108,12 @@ static bool has_others_below_start(const struct rw_saved_topic *was,
 }
 
 /* NULL: nothing. */
-static const char *objection_to_existing(const struct rw_planning *p,
+static const char *objection_to_existing(const struct rw_saved_cluster *saved,
                                          const struct rw_planned_topic *t)
 {
     const bool is_known =
         rw_topic_stems_from(t->was, t->is) ||
-        (rw_topic_is_of_moment(p->saved, t->was, t->is) && !is_unfinished(t->was, t->is));
+        (rw_topic_is_of_moment(saved, t->was, t->is) && !is_unfinished(t->was, t->is));
     if (rw_known_are_mirroring(t->is->settings))
         return "the cluster mirrors a topic of that name; see rollway cluster promote";
     if (t->is->n_partitions < t->was->n_partitions)
@@ -146,7 +147,7 @@ static int64_t count_lacking(const struct rw_planned_topic *t, int32_t i)
 
 static void choose_for_copying(struct rw_planning *p, struct rw_planned_topic *t)
 {
-    t->why = t->is->exists ? objection_to_existing(p, t) : objection_to_new(p, t);
+    t->why = t->is->exists ? objection_to_existing(p->saved, t) : objection_to_new(p, t);
     /* Whoever names a topic wants the backup's, and has to learn that it is not there. */
     if (t->why && p->args->n_topics == 0 && t->was->successor &&
         rw_topic_has_lived_on(t->was->successor, t->is)) {
@@ -171,6 +172,27 @@ static void choose_for_copying(struct rw_planning *p, struct rw_planned_topic *t
                 p, "%s-%d has deleted the offsets below %" PRId64 "; --suffix restores them",
                 t->is->name, i, t->is->starts[i]);
     }
+}
+
+/* ---- topics that are replaced ---- */
+
+/* Deleting a topic removes its objects from the bucket, so it must share none with the saved one.
+ */
+bool rw_topic_is_replaceable(const struct rw_saved_topic *was, const struct rw_present_topic *is)
+{
+    return is->exists && !rw_uuid_eq(is->id, was->id) && !rw_topic_is_renamed(was, is) &&
+           strcmp(is->name, RW_SCHEMAS_TOPIC) != 0 && !rw_known_are_mirroring(is->settings) &&
+           rw_known_own(is->settings, RW_SOURCE_KEY).n <= 0 &&
+           !names_id(rw_known_own(was->settings, RW_SOURCE_KEY), is->id);
+}
+
+bool rw_topic_needs_replacing(const struct rw_saved_cluster *saved,
+                              const struct rw_saved_topic *was, const struct rw_present_topic *is)
+{
+    return rw_topic_is_replaceable(was, is) &&
+           (saved->records == RW_RECORDS_ARE_TAKEN_UP ||
+            (is_unfinished(was, is) && !rw_topic_descends_from(was, is)) ||
+            objection_to_existing(saved, &(struct rw_planned_topic){was, .is = is}));
 }
 
 /* ---- records that are mirrored ---- */
@@ -282,7 +304,9 @@ static void choose_for_taking_up(struct rw_planning *p, struct rw_planned_topic 
     else if (is->exists && !rw_str_eq(rw_known_own(is->settings, RW_SOURCE_KEY), sources))
         refuse_all(
             p, RW_E_EXISTS, rw_planning_text(p, "this cluster has another topic %s", is->name),
-            "delete it, and keep producers from creating it again; or name the topics to restore");
+            rw_topic_is_replaceable(t->was, is) ? RW_REPLACE_HINT
+                                                : "delete it, and keep producers from creating it "
+                                                  "again; or name the topics to restore");
     else if (is->n_partitions > 0 && is->n_partitions < t->was->n_partitions)
         refuse_all(
             p, RW_E_EXISTS,
@@ -299,12 +323,18 @@ void rw_planning_choose_fate(struct rw_planning *p, struct rw_planned_topic *t)
     t->replicas = t->is->n_partitions > 0 ? t->is->replicas
                   : p->args->replicas     ? wanted
                                           : (int32_t)rw_min(wanted, p->present->n_brokers);
-    if (p->saved->records == RW_RECORDS_ARE_COPIED)
+    if (p->args->only_repairs)
+        t->fate = RW_TOPIC_KEPT;
+    else if (p->saved->records == RW_RECORDS_ARE_COPIED)
         choose_for_copying(p, t);
     else if (p->saved->records == RW_RECORDS_ARE_MIRRORED)
         choose_for_mirroring(p, t);
     else
         choose_for_taking_up(p, t);
+    if (t->fate == RW_TOPIC_CREATED && t->is->is_replaced)
+        rw_planning_warn(
+            p, "the present %s will be deleted, after its records are copied to another topic",
+            t->is->name);
     if (t->fate == RW_TOPIC_CREATED && t->replicas < t->was->replicas)
         rw_planning_warn(p,
                          "%s had %d replicas, and gets %d; to add them later, run: rollway topic "

@@ -4,6 +4,7 @@
 #include "admin/access.h"
 #include "admin/restoring.h"
 #include "admin/topics.h"
+#include "base/assert.h"
 #include "client/admin/configure.h"
 #include "client/admin/group_admin.h"
 #include "client/admin/retry.h"
@@ -109,7 +110,8 @@ static int send_settings(struct rw_restore *r, const struct rw_action *action, s
 /* A node of 0.4.0 refuses the marks. The topic is then only closed, as that release does it. If
  * that node is the controller of a newer broker, it has created the topic without any rollway.*
  * key. */
-static int configure(struct rw_restore *r, const struct rw_action *action, struct rw_arena *arena)
+int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
+                         struct rw_arena *arena)
 {
     const struct rw_planned_settings *all = &action->settings;
     struct rw_action sent = *action;
@@ -136,8 +138,40 @@ static int mark_and_configure(struct rw_restore *r, const struct rw_action *acti
         if (rw_str_is(all->at[i].name, RW_RESTORE_PENDING_KEY))
             rc = rw_admin_alter_settings(r->caller->admin, action->of, &all->at[i], 1,
                                          r->plan.topics[action->topic].is->name, arena);
-    return rc && rw_restore_err(r)->kafka != RW_KERR_INVALID_CONFIG ? rc
-                                                                    : configure(r, action, arena);
+    return rc && rw_restore_err(r)->kafka != RW_KERR_INVALID_CONFIG
+               ? rc
+               : rw_restore_configure(r, action, arena);
+}
+
+static int create_topic(struct rw_restore *r, const struct rw_action *action,
+                        struct rw_arena *arena)
+{
+    if (r->args.replaces)
+        return rw_restore_create_in_place(r, action);
+    const int rc = rw_restore_configure(r, action, arena);
+    if (rc && rw_restore_err(r)->kafka == RW_KERR_TOPIC_ALREADY_EXISTS && !r->saved.brokers &&
+        !r->args.suffix)
+        rw_client_hint(rw_restore_err(r), RW_REPLACE_HINT);
+    return rc;
+}
+
+/* A limit that was set since the plan was made has become the pending value. */
+static int open_topic(struct rw_restore *r, const struct rw_action *action, struct rw_arena *arena)
+{
+    struct rw_str key = RW_STR_LIT(RW_RESTORE_PENDING_KEY);
+    const struct rw_settings_query query = {action->of, &key, 1};
+    const struct rw_describe_configs_response_resource *now = NULL;
+    const int rc = rw_admin_ask_settings(r->caller->admin, RW_ANY_NODE, query, arena, &now);
+    if (rc)
+        return rc;
+    const struct rw_str pending = rw_settings_value(now, RW_RESTORE_PENDING_KEY);
+    struct rw_pair settings[] = {{RW_STR_LIT(RW_CLOSING_KEY),
+                                  rw_str_is(pending, RW_RESTORE_INHERITS) ? RW_STR_NULL : pending},
+                                 {key, RW_STR_NULL}};
+    struct rw_action opening = *action;
+    if (pending.n > 0)
+        opening.settings = (struct rw_planned_settings){settings, RW_COUNT(settings), 1};
+    return rw_restore_configure(r, &opening, arena);
 }
 
 static int add_partitions(struct rw_admin *a, const struct rw_planned_topic *t,
@@ -175,7 +209,7 @@ static int undo_closing(struct rw_restore *r, const struct rw_planned_topic *t,
         undo.settings.at[i] = (struct rw_pair){
             t->gets.at[i].name, had && had->origin == RW_SETTING_IS_OWN ? had->value : RW_STR_NULL};
     }
-    return configure(r, &undo, arena);
+    return rw_restore_configure(r, &undo, arena);
 }
 
 static int copy_records(struct rw_restore *r, size_t topic, struct rw_arena *arena)
@@ -184,7 +218,10 @@ static int copy_records(struct rw_restore *r, size_t topic, struct rw_arena *are
     const int rc = rw_restore_copy_records(r, topic);
     if (rc || !r->topics[topic].is_overtaken)
         return rc;
-    rw_restore_fault(r->caller, "delete that one, or restore beside it with --suffix",
+    rw_restore_fault(r->caller,
+                     rw_topic_is_replaceable(t->was, t->is)
+                         ? RW_REPLACE_HINT
+                         : "delete that one, or restore beside it with --suffix",
                      "%s is not restored: a producer has given it other records meanwhile",
                      t->is->name);
     return undo_closing(r, t, arena);
@@ -299,8 +336,9 @@ static int act(struct rw_restore *r, const struct rw_action *action, struct rw_a
     case RW_DO_CONFIGURE:
         return mark_and_configure(r, action, arena);
     case RW_DO_CREATE:
+        return create_topic(r, action, arena);
     case RW_DO_OPEN:
-        return configure(r, action, arena);
+        return open_topic(r, action, arena);
     case RW_DO_ADD_PARTITIONS:
         return add_partitions(a, &r->plan.topics[action->topic], arena);
     case RW_DO_COPY_RECORDS:

@@ -232,8 +232,12 @@ int rw_restore_load_newer(struct rw_restore *r)
     struct rw_restore *newer = r->newer = rw_arena_alloc(&r->arena, sizeof(*newer));
     if (!newer)
         return rw_restore_no_memory(r);
-    *newer = (struct rw_restore){r->caller, r->args, .audit_topic = r->audit_topic,
-                                 .has_other_registry = r->has_other_registry, .is_newer = true};
+    *newer = (struct rw_restore){r->caller,
+                                 r->args,
+                                 .audit_topic = r->audit_topic,
+                                 .has_other_registry = r->has_other_registry,
+                                 .backed_up = r->backed_up,
+                                 .is_newer = true};
     newer->args.no_acls = newer->args.accepts_fewer_replicas = true;
     int rc = ask_for_lives(newer);
     if (!rc && writes_tiered_topic(r) && !rw_bucket_has_origin(&newer->lives, life->id))

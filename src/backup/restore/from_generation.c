@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "backup/piece_reader.h"
+#include "backup/restore/history.h"
 #include "base/order.h"
 #include "config/config.h"
 #include "meta/alerts.h"
@@ -176,8 +177,9 @@ static bool load_acls_and_quotas(struct rw_restore *r)
 
 int rw_restore_load_generation(struct rw_restore *r, const struct rw_generation_source *s)
 {
-    const bool wants_all = r->args.n_topics == 0;
+    const bool wants_all = r->args.n_topics == 0 && !r->args.only_repairs;
     r->source = s;
+    r->backed_up = &s->meta;
     r->saved = (struct rw_saved_cluster){
         RW_RECORDS_ARE_COPIED, s->generation.name.id, s->generation.name.made_ms,
         .has_alert_rules = wants_all && find_log(&s->generation.manifest, RW_ALERTS_TOPIC, 0)};
@@ -188,4 +190,36 @@ int rw_restore_load_generation(struct rw_restore *r, const struct rw_generation_
     rc = rc ? rc : rw_restore_survey_brokers(r);
     rc = rc ? rc : rw_restore_load_schemas(r);
     return rc || r->args.no_groups || r->args.suffix ? rc : rw_restore_load_positions(r);
+}
+
+static bool has_unread_partition(const struct rw_backup *manifest, const struct rw_meta_topic *t)
+{
+    char fact[RW_FACT_BYTES];
+    for (int32_t i = 0; i < t->n_partitions; i++) {
+        (void)snprintf(fact, sizeof(fact), RW_LEFT_OUT_PRESENT "%s-%d" RW_LEFT_OUT_WHICH, t->name,
+                       i);
+        if (rw_generation_leaves_out(manifest, fact) ||
+            rw_generation_leaves_out(manifest, fact + strlen(RW_LEFT_OUT_PRESENT)))
+            return true;
+    }
+    return false;
+}
+
+int rw_restore_check_point_in_time(struct rw_restore *r)
+{
+    const struct rw_backup *manifest = &r->source->generation.manifest;
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&r->source->meta.by_id, &at));) {
+        const struct rw_saved_topic *was = rw_saved_topic(&r->saved, t->name);
+        if (!was && !rw_restore_is_of_coordinators(t->name))
+            continue;
+        if ((was && rw_saved_lacks_cold(was)) || has_unread_partition(manifest, t) ||
+            rw_history_is_carried_over(manifest, t->name))
+            return rw_admin_refuse(
+                r->caller->admin, RW_E_BROKER,
+                "choose another with --generation; rollway backup list shows what each lacks",
+                "nothing was restored: generation %s lacks records that %s had at its time",
+                r->saved.moment, t->name);
+    }
+    return RW_OK;
 }

@@ -23,10 +23,14 @@ static int add_damaged(struct rw_restore *r, int32_t broker,
                        const struct rw_describe_log_dirs_response_topic *t)
 {
     const struct rw_meta_topic *saved = rw_meta_topic(&r->source->meta, t->name);
-    if (!saved || !is_wanted(r, saved))
+    if (r->args.n_topics > 0 && !rw_restore_names(&r->args, t->name))
         return RW_OK;
     for (int32_t i = 0; i < t->n_partitions; i++) {
-        if (!t->partitions[i].is_damaged)
+        if (t->partitions[i].is_damaged && !saved && r->args.only_repairs)
+            rw_restore_fault(r->caller, NULL,
+                             "%.*s-%d stays damaged on broker %d: the generation lacks that topic",
+                             t->name.n, t->name.p, t->partitions[i].partition_index, broker);
+        if (!t->partitions[i].is_damaged || !saved)
             continue;
         struct rw_damaged_replica *d = rw_arena_alloc(&r->arena, sizeof(*d));
         if (!d)
@@ -48,6 +52,7 @@ static int survey_broker(struct rw_restore *r, int32_t broker, struct rw_arena *
     if (!rc && m->error_code)
         rc = rw_client_fail_kafka(a->err, m->error_code, NULL, 0, "describing its logs");
     if (rc && rc != RW_E_CANCELED) {
+        r->caller->is_partial |= r->args.only_repairs;
         rw_admin_tell(a, "any damage on broker %d is not repaired: %s", broker, a->err->text);
         return RW_OK;
     }
@@ -61,7 +66,7 @@ int rw_restore_survey_damage(struct rw_restore *r)
 {
     const struct rw_cluster *cluster = rw_restore_cluster(r);
     struct rw_arena arena = {0};
-    bool has_some = false;
+    bool has_some = r->args.only_repairs;
     int rc = RW_OK;
     if (!r->source || r->args.suffix)
         return RW_OK;

@@ -61,7 +61,7 @@ int rw_restore_tell_warnings(struct rw_restore *r)
     if (r->newer)
         tell_all(r, r->newer->plan.warnings);
     tell_all(r, r->plan.warnings);
-    return r->source ? rw_restore_warn_of_masks(r) : RW_OK;
+    return r->source && !r->args.only_repairs ? rw_restore_warn_of_masks(r) : RW_OK;
 }
 
 /* The plan is made anew, because restored settings of the brokers change what topics inherit, and
@@ -71,6 +71,8 @@ static int restore_topics(struct rw_restore *r)
     int rc = rw_restore_survey_settings(r);
     rc = rc ? rc : make_plan(r);
     rc = rc ? rc : rw_restore_act(r, r->plan.n_for_access, r->plan.n_actions);
+    for (size_t i = 0; !rc && !r->args.only_repairs && i < r->plan.n_topics; i++)
+        rc = rw_restore_release_copies(r, r->present.topics[i].name);
     return rc || r->source || r->saved.n_topics == 0 ? rc : rw_restore_check_holes(r);
 }
 

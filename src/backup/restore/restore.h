@@ -11,6 +11,13 @@
 #include "meta/records.h"
 #include "registry/set.h"
 
+/* All generations of a backup (history.h). */
+struct rw_backup_history {
+    const struct rw_backup_copy *copy;
+    const char *path;
+    struct rw_generations all;
+};
+
 /* A generation, and what else the restore needs to know of its backup. */
 struct rw_generation_source {
     struct rw_loaded_generation generation;
@@ -18,6 +25,8 @@ struct rw_generation_source {
     struct rw_meta_records users;
     struct rw_backup later_ends; /* the highest end of each log in later generations */
     int32_t later_schema_id;
+    const struct rw_backup_history *history;
+    size_t index; /* in it */
 };
 
 /* What has become of a topic so far. */
@@ -48,6 +57,7 @@ struct rw_restore {
 
     /* Of a generation. */
     const struct rw_generation_source *source;
+    const struct rw_meta *backed_up; /* its metadata, which `newer` has too */
     struct rw_restore *newer; /* from the bucket's state of the same cluster; NULL: there is none */
     /* Of a mirror. */
     bool is_fenced; /* by a promotion: the brokers then refuse its positions */
@@ -64,6 +74,8 @@ RW_MUST int rw_generation_source_read(struct rw_generation_source *s);
 
 /* The source has all topics that are named, and outlives the restore. */
 RW_MUST int rw_restore_load_generation(struct rw_restore *r, const struct rw_generation_source *s);
+/* Fails unless that generation alone has all wanted records as of its own time. */
+RW_MUST int rw_restore_check_point_in_time(struct rw_restore *r);
 /* from: the id of a life; NULL: the latest. Without an origin to take over by force, it has no
  * topics. */
 RW_MUST int rw_restore_load_bucket(struct rw_restore *r, const char *from);

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include "backup/record_reader.h"
+#include "backup/restore/history.h"
 #include "base/bisect.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -50,14 +51,14 @@ static int see_record(struct rw_map *last, const struct rw_record *record, bool 
     return RW_OK;
 }
 
-static int read_log(const struct rw_restore *r, const struct rw_backup_log *log,
+static int read_log(const struct rw_generation_source *from, const struct rw_backup_log *log,
                     struct rw_map *last)
 {
     const bool is_queue = rw_text_begins(rw_str(log->name), "__share_group_state-");
     struct rw_record_reader reader;
     if (!is_queue && !rw_text_begins(rw_str(log->name), "__consumer_offsets-"))
         return RW_OK;
-    int rc = rw_record_reader_open(&reader, &r->source->generation, log, 0);
+    int rc = rw_record_reader_open(&reader, &from->generation, log, 0);
     while (!rc && (rc = rw_record_reader_next(&reader)) == 1)
         rc = see_record(last, &reader.record, is_queue);
     rw_record_reader_close(&reader);
@@ -82,14 +83,15 @@ static size_t index_of(const struct rw_saved_cluster *s, const struct rw_meta_to
     return at < s->n_topics && rw_uuid_eq(s->topics[at].id, was->id) ? at : SIZE_MAX;
 }
 
-static int decode_commit(struct rw_restore *r, const struct entry *e, struct rw_saved_position *ret)
+static int decode_commit(struct rw_restore *r, const struct rw_generation_source *from,
+                         const struct entry *e, struct rw_saved_position *ret)
 {
     struct rw_offset_commit_key key;
     struct rw_offset_commit_value value;
     if (decode(&rw_offset_commit_key_desc, e->key, &r->arena, &key) ||
         decode(&rw_offset_commit_value_desc, e->value, &r->arena, &value))
         return RW_E_CORRUPT;
-    const struct rw_meta_topic *was = rw_meta_topic(&r->source->meta, key.topic);
+    const struct rw_meta_topic *was = rw_meta_topic(&from->meta, key.topic);
     if (was && !rw_uuid_is_zero(value.topic_id) && !rw_uuid_eq(value.topic_id, was->id))
         was = NULL; /* it was about a deleted namesake */
     *ret = (struct rw_saved_position){rw_arena_cstr(&r->arena, key.group),
@@ -101,7 +103,8 @@ static int decode_commit(struct rw_restore *r, const struct entry *e, struct rw_
     return ret->metadata ? RW_OK : RW_E_NOMEM;
 }
 
-static int decode_queue(struct rw_restore *r, const struct entry *e, struct rw_saved_position *ret)
+static int decode_queue(struct rw_restore *r, const struct rw_generation_source *from,
+                        const struct entry *e, struct rw_saved_position *ret)
 {
     struct rw_share_state_key key;
     struct rw_share_state_value value;
@@ -114,19 +117,20 @@ static int decode_queue(struct rw_restore *r, const struct entry *e, struct rw_s
     *ret = (struct rw_saved_position){
         rw_arena_cstr(&r->arena, key.group),
         true,
-        index_of(&r->saved, rw_meta_topic_by_id(&r->source->meta, key.topic_id)),
+        index_of(&r->saved, rw_meta_topic_by_id(&from->meta, key.topic_id)),
         key.partition,
         offset,
         .metadata = NULL};
     return RW_OK;
 }
 
-static int add_position(struct rw_restore *r, const struct entry *e)
+static int add_position(struct rw_restore *r, const struct rw_generation_source *from,
+                        const struct entry *e, const size_t *generations)
 {
     struct rw_saved_position *p = &r->saved.positions[r->saved.n_positions];
-    const int rc = (e->is_queue ? decode_queue : decode_commit)(r, e, p);
-    if (rc || p->topic == SIZE_MAX || p->offset < 0 || p->partition < 0 ||
-        p->partition >= r->saved.topics[p->topic].n_partitions)
+    const int rc = (e->is_queue ? decode_queue : decode_commit)(r, from, e, p);
+    if (rc || p->topic == SIZE_MAX || generations[p->topic] != from->index || p->offset < 0 ||
+        p->partition < 0 || p->partition >= r->saved.topics[p->topic].n_partitions)
         return rc;
     r->saved.n_positions += p->group != NULL;
     return p->group ? RW_OK : RW_E_NOMEM;
@@ -163,21 +167,65 @@ static void sort_positions(struct rw_restore *r)
     r->saved.n_positions = n;
 }
 
-int rw_restore_load_positions(struct rw_restore *r)
+/* Adds those of the topics whose entry in `generations` is this one's index. */
+static int load_from(struct rw_restore *r, const struct rw_generation_source *from,
+                     const size_t *generations)
 {
-    const struct rw_backup *m = &r->source->generation.manifest;
+    const struct rw_backup *m = &from->generation.manifest;
+    struct rw_saved_cluster *s = &r->saved;
     struct rw_map last = {0};
     struct entry *e;
     int rc = RW_OK;
     for (size_t i = 0; !rc && i < m->n; i++)
-        rc = read_log(r, &m->logs[i], &last);
-    r->saved.positions = rw_arena_array(&r->arena, last.n + 1, sizeof(*r->saved.positions));
-    rc = rc || r->saved.positions ? rc : RW_E_NOMEM;
+        rc = read_log(from, &m->logs[i], &last);
+    struct rw_saved_position *all = rw_restore_array(r, s->n_positions + last.n, sizeof(*all));
+    if (all && s->n_positions > 0)
+        memcpy(all, s->positions, s->n_positions * sizeof(*all));
+    s->positions = all;
+    rc = rc || all ? rc : RW_E_NOMEM;
     for (size_t at = 0; (e = rw_map_next(&last, &at));) {
-        rc = rc ? rc : add_position(r, e);
+        rc = rc ? rc : add_position(r, from, e, generations);
         rw_free(e);
     }
     rw_map_deinit(&last);
+    return rc;
+}
+
+static void warn_of_lost_offsets(struct rw_restore *r, size_t topic)
+{
+    rw_admin_tell(r->caller->admin,
+                  "warning: %s may lack committed offsets: it was being restored during this "
+                  "backup, and its earlier generation is gone",
+                  r->saved.topics[topic].name);
+}
+
+/* A topic's committed offsets are in the generation that has read its records from the cluster. */
+int rw_restore_load_positions(struct rw_restore *r)
+{
+    const struct rw_generation_source *s = r->source;
+    size_t *generations = rw_restore_array(r, r->saved.n_topics, sizeof(*generations));
+    bool *is_needed = rw_restore_array(r, s->index + 1, sizeof(*is_needed));
+    if (!generations || !is_needed)
+        return rw_restore_no_memory(r);
+    for (size_t i = 0; i < r->saved.n_topics; i++) {
+        const char *topic = r->saved.topics[i].name;
+        const size_t index = rw_history_is_carried_over(&s->generation.manifest, topic)
+                                 ? rw_history_last_with(s->history, s->index, topic)
+                                 : s->index;
+        if (index == SIZE_MAX)
+            warn_of_lost_offsets(r, i);
+        generations[i] = index == SIZE_MAX ? s->index : index;
+        is_needed[generations[i]] = true;
+    }
+    int rc = load_from(r, s, generations);
+    for (size_t i = 0; !rc && i < s->index; i++) {
+        struct rw_generation_source earlier;
+        if (!is_needed[i])
+            continue;
+        rc = rw_history_load(s->history, i, &earlier);
+        rc = rc ? rc : load_from(r, &earlier, generations);
+        rw_history_unload(&earlier);
+    }
     if (rc)
         return rw_restore_unreadable(r->caller, "a log of the groups or queues", rc);
     sort_positions(r);

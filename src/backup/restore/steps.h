@@ -38,6 +38,9 @@ RW_MUST int rw_restore_load_newer(struct rw_restore *r);
 
 /* By the client's last metadata. NULL: it does not exist. */
 struct rw_topic *rw_restore_find_topic(const struct rw_restore *r, const char *name);
+/* The same with its settings, but without offsets. Its name is set only if it exists. */
+RW_MUST int rw_restore_describe_topic(struct rw_restore *r, const char *name,
+                                      struct rw_present_topic *into);
 RW_MUST int rw_restore_survey_brokers(struct rw_restore *r);
 RW_MUST int rw_restore_survey_topics(struct rw_restore *r);
 /* Once more, of the topics that the plan continues. */
@@ -84,6 +87,9 @@ RW_MUST int rw_restore_warn_of_masks(struct rw_restore *r);
 
 /* actions.c: those of the plan from `first` to below `end`. */
 RW_MUST int rw_restore_act(struct rw_restore *r, size_t first, size_t end);
+/* One that creates a topic or changes settings. */
+RW_MUST int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
+                                 struct rw_arena *arena);
 /* Until all brokers know that it is open. */
 void rw_restore_await_opening(struct rw_admin *a, const char *topic, struct rw_arena *arena);
 /* schemas.c: a dry run refuses conflicts, and tells what would be added. */
@@ -92,6 +98,15 @@ RW_MUST int rw_restore_add_schemas(struct rw_restore *r, bool is_dry);
  * at it, and have to be awaited before any other action. A `code` stops them, and is returned. */
 RW_MUST int rw_restore_copy_records(struct rw_restore *r, size_t topic);
 RW_MUST int rw_restore_await_records(struct rw_restore *r, int code);
+/* replace.c: an RW_DO_CREATE of a restore that replaces namesakes. */
+RW_MUST int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *creation);
+/* Opens the copies of the topic's deleted namesakes. */
+RW_MUST int rw_restore_release_copies(struct rw_restore *r, const char *topic);
+/* Of the namesake with this id: 1, 0 or a result code. */
+RW_MUST int rw_restore_has_copy_of(struct rw_restore *r, const char *topic, struct rw_uuid id);
+/* preserve.c */
+RW_MUST int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topic *from,
+                                        const struct rw_present_topic *to);
 /* take_up.c */
 RW_MUST int rw_restore_take_up(struct rw_restore *r, size_t topic);
 RW_MUST int rw_restore_check_holes(struct rw_restore *r);

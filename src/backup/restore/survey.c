@@ -8,6 +8,7 @@
 #include "base/order.h"
 #include "client/admin/configure.h"
 #include "client/consumer.h"
+#include "wire/backup.h"
 
 /* ---- settings ---- */
 
@@ -89,26 +90,55 @@ static int survey_records(struct rw_restore *r, size_t topic, struct rw_topic *t
     return rc;
 }
 
+int rw_restore_describe_topic(struct rw_restore *r, const char *name, struct rw_present_topic *into)
+{
+    const struct rw_topic *there = rw_restore_find_topic(r, name);
+    *into = (struct rw_present_topic){0};
+    if (!there)
+        return RW_OK;
+    *into = (struct rw_present_topic){
+        there->name, true, .id = there->id, .n_partitions = there->n_partitions,
+        .replicas = there->n_partitions > 0 ? there->partitions->n_replicas : -1};
+    return survey_settings(r, RW_OF_TOPIC(name), &into->settings);
+}
+
+/* An interrupted run may have closed it. The plan gets the settings that it had before. */
+static void mark_replaced(const struct rw_saved_topic *was, struct rw_present_topic *is)
+{
+    const struct rw_known_settings all = is->settings;
+    const struct rw_str limit = rw_known_pending(all);
+    const bool is_closed = rw_known_are_restoring(all);
+    memset(is->starts, 0, (size_t)was->n_partitions * sizeof(*is->starts));
+    memset(is->ends, 0, (size_t)was->n_partitions * sizeof(*is->ends));
+    *is = (struct rw_present_topic){is->name,
+                                    .is_replaced = true,
+                                    .id = is->id,
+                                    .settings.at = all.at,
+                                    .starts = is->starts,
+                                    .ends = is->ends};
+    for (size_t i = 0; i < all.n; i++) {
+        struct rw_known_setting k = all.at[i];
+        if (is_closed && rw_str_is(k.key, RW_CLOSING_KEY))
+            k.value = limit;
+        if (k.value.p && !rw_text_begins(k.key, "rollway.restore."))
+            all.at[is->settings.n++] = k;
+    }
+}
+
 static int survey_topic(struct rw_restore *r, size_t topic, const char *name)
 {
     const struct rw_saved_topic *was = &r->saved.topics[topic];
     struct rw_present_topic *is = &r->present.topics[topic];
-    const size_t n = (size_t)was->n_partitions;
-    *is = (struct rw_present_topic){name, .starts = rw_restore_array(r, n, sizeof(int64_t)),
-                                    .ends = rw_restore_array(r, n, sizeof(int64_t))};
-    if (!name || !is->starts || !is->ends)
+    const int rc = name ? rw_restore_describe_topic(r, name, is) : rw_restore_no_memory(r);
+    is->name = name;
+    is->starts = rw_restore_array(r, (size_t)was->n_partitions, sizeof(int64_t));
+    is->ends = rw_restore_array(r, (size_t)was->n_partitions, sizeof(int64_t));
+    if (!is->starts || !is->ends)
         return rw_restore_no_memory(r);
-    struct rw_topic *there = rw_restore_find_topic(r, name);
-    if (!there)
-        return RW_OK;
-    is->exists = true;
-    is->id = there->id;
-    is->n_partitions = there->n_partitions;
-    is->replicas = there->n_partitions > 0 ? there->partitions->n_replicas : -1;
-    const int rc = survey_settings(r, RW_OF_TOPIC(name), &is->settings);
-    return rc || r->saved.records != RW_RECORDS_ARE_COPIED || is->n_partitions < was->n_partitions
-               ? rc
-               : survey_records(r, topic, there);
+    struct rw_topic *there = rc || !is->exists ? NULL : rw_restore_find_topic(r, name);
+    const bool compares =
+        r->source && !r->args.only_repairs && is->n_partitions >= was->n_partitions;
+    return there && compares ? survey_records(r, topic, there) : rc;
 }
 
 /* NULL: no memory. */
@@ -146,12 +176,14 @@ int rw_restore_survey_topics(struct rw_restore *r)
     r->present.other_topic = find_other_topic(r);
     for (size_t i = 0; !rc && i < r->saved.n_topics; i++) {
         const struct rw_saved_topic *was = &r->saved.topics[i];
-        const struct rw_present_topic *is = &r->present.topics[i];
+        struct rw_present_topic *is = &r->present.topics[i];
         rc = survey_topic(r, i, rw_arena_printf(&r->arena, "%s%s", was->name, suffix));
         /* The restore's own changes are audited, so even an empty audit topic does not stay so. */
         if (!rc && !*suffix && rw_str_is(rw_str(r->audit_topic), was->name) &&
             !rw_topic_stems_from(was, is))
             rc = survey_topic(r, i, name_beside_audit(r, was->name));
+        if (!rc && r->args.replaces && rw_topic_needs_replacing(&r->saved, was, is))
+            mark_replaced(was, is);
     }
     return rc;
 }

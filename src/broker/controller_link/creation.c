@@ -2,10 +2,12 @@
 #include "broker/controller_link/creation.h"
 
 #include <stdio.h>
+#include "admin/recreated.h"
 #include "broker/audit/audit.h"
 #include "config/by_name.h"
 #include "config/rules.h"
 #include "meta/guards.h"
+#include "meta/restoring.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
@@ -39,11 +41,26 @@ static void log_refusal(struct rw_shard *s, struct rw_str client_id, struct rw_s
     v->refusals_untold = 0;
 }
 
+static bool is_being_replaced(const struct rw_meta *meta, struct rw_str topic)
+{
+    for (int number = 1; number <= RW_RECREATED_COPIES_MAX; number++) {
+        char name[RW_RECREATED_NAME_SIZE];
+        rw_recreated_copy_name(topic, number, name);
+        const struct rw_meta_topic *copy = rw_meta_topic(meta, rw_str(name));
+        if (rw_topic_is_being_restored(copy) &&
+            rw_origin_is_recreated(rw_topic_own_value(copy, RW_STR_LIT(RW_RESTORE_ORIGIN_KEY))))
+            return true;
+    }
+    return false;
+}
+
 const char *rw_creation_refusal(struct rw_shard *s, struct rw_str client_id, struct rw_str name)
 {
     const char *why = rw_topic_name_problem(name);
     if (!why && !rw_config_broker(s->config)->auto_create_topics)
         why = "auto.create.topics.enable is false";
+    if (!why && is_being_replaced(&s->view->meta, name))
+        why = "a restore with --replace is about to create it";
     if (why)
         log_refusal(s, client_id, name, rw_str(why));
     return why;

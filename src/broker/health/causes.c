@@ -41,8 +41,8 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
          "then delete it or move it out of log.dirs"},
     [RW_TROUBLE_LOG_DAMAGED] = {"log_damaged", RW_ERROR, "a log has damage that is not repaired",
                                 "check the disk, and start any replica that is down; if no replica "
-                                "has the records, restore a backup with `rollway cluster "
-                                "restore`, or run `rollway topic give-up`"},
+                                "has the records, run `rollway cluster restore "
+                                "--repair-only BACKUP`, or `rollway topic give-up`"},
     [RW_TROUBLE_STORE_REFUSED] = {"store_refused", RW_ERROR,
                                   "a store has changed, but the old one stays in use",
                                   "mend the key store or trust store before this node restarts"},

@@ -1,5 +1,7 @@
 /* rollway cluster restore: opens a generation, shows the plan, asks, and has it carried out. */
+#include "backup/restore/history.h"
 #include "backup/schemas/ids.h"
+#include "base/assert.h"
 #include "base/human.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -15,7 +17,8 @@ struct command {
     struct rw_cli *cli;
     struct rw_arena *arena;
     struct rw_backup_place place;
-    struct rw_generations all;
+    struct rw_backup_history history;
+    struct rw_topic_history *named; /* for each operand; NULL: an option chose the generation */
     struct rw_generation_source source;
     struct rw_cli_restore run;
     int n_copiers;
@@ -26,14 +29,11 @@ struct command {
 /* A topic that was deleted is no longer in the newest generation. */
 static int refuse_unknown(struct command *c, const char *topic)
 {
-    const char *hint = NULL;
-    for (size_t i = c->all.n; !hint && i-- > 0;) {
-        struct rw_loaded_generation g;
-        if (rw_generation_load(&c->place.copy, c->place.path.s, &c->all.at[i], &g) == RW_OK &&
-            rw_backup_fact_of(&g.manifest, RW_FACT_TOPIC, rw_str(topic)))
-            hint = rw_arena_printf(c->arena, "the last that has it is --generation %s", g.name.id);
-        rw_backup_deinit(&g.manifest);
-    }
+    const size_t last = rw_history_last_with(&c->history, c->history.all.n, topic);
+    const char *hint = last == SIZE_MAX
+                           ? NULL
+                           : rw_arena_printf(c->arena, "the last that has it is --generation %s",
+                                             c->history.all.at[last].id);
     return rw_cli_fail(c->cli, RW_EXIT_NOT_FOUND, hint, "generation %s has no topic %s",
                        c->source.generation.name.id, topic);
 }
@@ -52,16 +52,53 @@ static int check_operands(struct command *c)
     return RW_EXIT_OK;
 }
 
+/* The newest generation may have been made after the accident, or during the restore. */
+static int follow_topics(struct command *c, size_t *index)
+{
+    struct rw_restore *r = &c->run.restore;
+    size_t unfinished = SIZE_MAX;
+    if (!(c->named = rw_arena_array(c->arena, (size_t)r->args.n_topics + 1, sizeof(*c->named))))
+        return rw_cli_out_of_memory(c->cli);
+    int rc = rw_cluster_refresh(c->run.admin.cluster, NULL, -1, false, c->run.admin.err);
+    for (int i = 0; !rc && i < r->args.n_topics; i++)
+        rc = rw_history_of_topic(r, &c->history, r->args.topics[i], &c->named[i]);
+    rc = rc ? rc : rw_history_of_unfinished(r, &c->history, &unfinished);
+    if (rc)
+        return rw_cli_restore_status(&c->run, rc);
+    if (unfinished != SIZE_MAX) {
+        *index = unfinished;
+        return RW_EXIT_OK;
+    }
+    for (int i = 0; r->args.replaces && i < r->args.n_topics; i++) {
+        const size_t wanted = c->named[i].wants_deleted ? c->named[i].of_deleted : c->named[i].last;
+        if (wanted == SIZE_MAX)
+            break; /* check_operands() reports it */
+        if (i > 0 && wanted != *index)
+            return rw_cli_usage(
+                c->cli,
+                "%s and %s need different generations: restore one at a time, or give --generation",
+                r->args.topics[0], r->args.topics[i]);
+        *index = wanted;
+    }
+    return RW_EXIT_OK;
+}
+
 static int open_generation(struct command *c)
 {
     struct rw_generation_source *s = &c->source;
     const char *path = c->place.path.s;
     size_t index = 0;
-    int status = rw_generations_find(&c->place, &c->all);
-    status = status ? status : rw_generation_choose(c->cli, &c->all, &index);
+    c->history = (struct rw_backup_history){&c->place.copy, .path = path};
+    int status = rw_generations_find(&c->place, &c->history.all);
+    status = status ? status : rw_generation_choose(c->cli, &c->history.all, &index);
+    if (!status && !rw_cli_has(c->cli, "generation") && !rw_cli_has(c->cli, "at") &&
+        !c->run.restore.args.only_repairs)
+        status = follow_topics(c, &index);
     if (status)
         return status;
-    const struct rw_generation *name = &c->all.at[index];
+    s->history = &c->history;
+    s->index = index;
+    const struct rw_generation *name = &c->history.all.at[index];
     rw_backup_pin(path, name);
     int rc = rw_generation_load(&c->place.copy, path, name, &s->generation);
     if (rc)
@@ -73,12 +110,13 @@ static int open_generation(struct command *c)
     status = rc ? rw_backup_place_fail(&c->place, RW_BACKUP_METADATA_LOG, rc) : check_operands(c);
     if (status)
         return status;
-    if (rw_generations_later_ends(c->cli, &c->place.copy, path, &c->all, name, &s->later_ends))
+    if (rw_generations_later_ends(c->cli, &c->place.copy, path, &c->history.all, name,
+                                  &s->later_ends))
         return rw_cli_out_of_memory(c->cli);
     if (!c->run.restore.args.no_schemas)
-        s->later_schema_id =
-            rw_generations_later_id(&c->run.client->admin, &c->place.copy, path, &c->all, name);
-    return c->run.restore.args.n_topics > 0
+        s->later_schema_id = rw_generations_later_id(&c->run.client->admin, &c->place.copy, path,
+                                                     &c->history.all, name);
+    return c->run.restore.args.n_topics > 0 || c->run.restore.args.only_repairs
                ? RW_EXIT_OK
                : rw_backup_read_users(&c->place, &s->generation, &s->users);
 }
@@ -122,11 +160,52 @@ static int report_refused(struct rw_cli *cli, const struct rw_restore_plan *plan
     int status = RW_EXIT_OK;
     for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++)
         if (t->fate == RW_TOPIC_REFUSED)
-            status = rw_cli_fail(
-                cli, RW_EXIT_PARTLY,
-                t->is->exists ? "delete that one, or restore beside it with --suffix" : NULL,
-                "%s is not restored: %s", t->is->name, t->why);
+            status =
+                rw_cli_fail(cli, RW_EXIT_PARTLY,
+                            rw_topic_is_replaceable(t->was, t->is) ? RW_REPLACE_HINT
+                                "; --suffix restores beside it"
+                            : t->is->exists ? "delete that one, or restore beside it with --suffix"
+                                            : NULL,
+                            "%s is not restored: %s", t->is->name, t->why);
     return status;
+}
+
+/* A restore that finds only the recreated topic, and has nothing to do for it, is no success. */
+static int report_recreated(struct command *c, const struct rw_restore *r)
+{
+    int status = RW_EXIT_OK;
+    for (int i = 0; c->named && i < r->args.n_topics; i++) {
+        const struct rw_saved_topic *was = rw_saved_topic(&r->saved, r->args.topics[i]);
+        if (!was || c->named[i].of_deleted >= c->source.index)
+            continue;
+        const struct rw_planned_topic *t = &r->plan.topics[was - r->saved.topics];
+        const char *id = c->history.all.at[c->named[i].of_deleted].id;
+        if (c->named[i].is_recreated && t->fate == RW_TOPIC_KEPT && !t->is_repaired &&
+            !r->args.suffix)
+            status = rw_cli_fail(c->cli, RW_EXIT_PARTLY, RW_REPLACE_HINT,
+                                 "%s is not restored: it was deleted and recreated, and generation "
+                                 "%s is the last with the deleted topic",
+                                 was->name, id);
+        else
+            rw_cli_note(c->cli,
+                        "warning: this generation has a recreated %s; --generation %s has the "
+                        "topic that was deleted before",
+                        was->name, id);
+    }
+    return status;
+}
+
+/* A restore removes nothing, so it cannot take a topic back in time. */
+static void warn_of_newer_records(struct rw_cli *cli, const struct rw_restore_plan *plan)
+{
+    for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++) {
+        bool is_newer = false;
+        for (int32_t i = 0; i < t->was->n_partitions; i++)
+            is_newer |= t->is->ends[i] > t->was->partitions[i].end;
+        if (is_newer && t->fate != RW_TOPIC_REFUSED)
+            rw_cli_note(cli, "warning: %s exists, and keeps any records after that point in time",
+                        t->is->name);
+    }
 }
 
 /* ---- the command ---- */
@@ -140,24 +219,33 @@ static int status_of(struct command *c, int rc)
 
 static int show_plan(struct command *c, struct rw_restore *r)
 {
-    const int rc = rw_restore_load_generation(r, &c->source);
-    int status = status_of(c, rc ? rc : rw_restore_prepare(r));
-    status = status ? status : check_files(c, &r->plan);
+    const bool is_point_in_time = rw_cli_has(c->cli, "point-in-time");
+    int rc = rw_restore_load_generation(r, &c->source);
+    rc = rc || !is_point_in_time ? rc : rw_restore_check_point_in_time(r);
+    rc = rc ? rc : rw_restore_prepare(r);
+    const int status = rc ? status_of(c, rc) : check_files(c, &r->plan);
     if (status)
         return status;
     print_tiered(c->cli, r, false);
     rw_cli_restore_print_plan(c->cli, &r->plan);
     if (rw_cli_flush(c->cli))
         return RW_EXIT_FAILED;
-    tell_the_rest(c->cli, r);
-    return status_of(c, rw_restore_tell_warnings(r));
+    if (!r->args.only_repairs)
+        tell_the_rest(c->cli, r);
+    else if (!r->present.damaged && !r->caller->is_partial)
+        rw_cli_note(c->cli, "there is nothing to repair");
+    if (is_point_in_time)
+        warn_of_newer_records(c->cli, &r->plan);
+    rc = rw_restore_tell_warnings(r);
+    return rc ? status_of(c, rc) : RW_EXIT_OK;
 }
 
 static int ask_and_restore(struct command *c, struct rw_restore *r)
 {
+    const int recreated = report_recreated(c, r);
     int refused = report_refused(c->cli, &r->plan);
     if (rw_cli_has(c->cli, "dry"))
-        return refused;
+        return refused ? refused : recreated;
     int status = rw_cli_confirm(c->cli, "Restore this?");
     if (!status)
         status = rw_copiers_open(c->run.client, &c->place.copy, c->n_copiers, &r->caller->copiers);
@@ -170,7 +258,25 @@ static int ask_and_restore(struct command *c, struct rw_restore *r)
         return status;
     print_tiered(c->cli, r, true);
     refused = report_refused(c->cli, &r->plan);
-    return status ? status : refused;
+    return status ? status : refused ? refused : recreated;
+}
+
+static int read_mode(struct rw_cli *cli, struct rw_restore_args *args)
+{
+    static const char *const conflicts[][2] = {{"replace", "suffix"},
+                                               {"repair-only", "suffix"},
+                                               {"repair-only", "replace"},
+                                               {"repair-only", "take-over"},
+                                               {"repair-only", "point-in-time"},
+                                               {"point-in-time", "take-over"}};
+    for (size_t i = 0; i < RW_COUNT(conflicts); i++)
+        if (rw_cli_has(cli, conflicts[i][0]) && rw_cli_has(cli, conflicts[i][1]))
+            return rw_cli_usage(cli, "give either --%s or --%s", conflicts[i][0], conflicts[i][1]);
+    args->no_cold |= rw_cli_has(cli, "point-in-time");
+    args->only_repairs = rw_cli_has(cli, "repair-only");
+    if (args->only_repairs)
+        args->no_cold = args->no_groups = args->no_schemas = args->no_acls = true;
+    return RW_EXIT_OK;
 }
 
 static int run_cluster_restore(struct rw_cli *cli, struct rw_cli_client *client,
@@ -189,6 +295,8 @@ static int run_cluster_restore(struct rw_cli *cli, struct rw_cli_client *client,
     r->args.no_cold = rw_cli_has(cli, "no-cold");
     if (r->args.suffix && r->args.n_topics == 0)
         return rw_cli_usage(cli, "--suffix needs the names of topics");
+    if ((status = read_mode(cli, &r->args)))
+        return status;
     rw_meta_init(&c.source.meta);
     status = rw_backup_place_open(cli, rw_cli_operand(cli, 0), &c.place);
     status = status ? status : open_generation(&c);
@@ -199,7 +307,7 @@ static int run_cluster_restore(struct rw_cli *cli, struct rw_cli_client *client,
     rw_backup_deinit(&c.source.generation.manifest);
     rw_backup_deinit(&c.source.later_ends);
     rw_meta_deinit(&c.source.meta);
-    rw_free(c.all.at);
+    rw_free(c.history.all.at);
     return status;
 }
 
@@ -210,6 +318,11 @@ static const struct rw_option options[] = {
     {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
     {"suffix", 0, RW_OPT_STRING, "TEXT", "add this to the topics' names, and leave groups out",
      NULL},
+    {"replace", 0, RW_OPT_FLAG, NULL,
+     "replace a recreated topic; its records move to TOPIC.recreated", NULL},
+    {"repair-only", 0, RW_OPT_FLAG, NULL, "repair corrupt records, and restore nothing else", NULL},
+    {"point-in-time", 0, RW_OPT_FLAG, NULL,
+     "all as of the generation, without the bucket's newer records", NULL},
     {"replicas", 'r', RW_OPT_INT, "N", "of each topic; default: as before", NULL},
     {"keep-expired", 0, RW_OPT_FLAG, NULL, "give the topics retention.ms=-1", NULL},
     {"no-users", 0, RW_OPT_FLAG, NULL, "leave the users out", NULL},
@@ -229,6 +342,7 @@ static const struct rw_option options[] = {
 static const struct rw_example examples[] = {
     {"rollway cluster restore --passphrase-file backup.key /backup/rollway", "everything"},
     {"rollway cluster restore --at -24h /backup/rollway orders", "one topic, as of yesterday"},
+    {"rollway cluster restore --replace /backup/rollway orders", "while its producers run"},
     {"rollway cluster restore --suffix .old /backup/rollway orders", "beside the present one"},
     {0}};
 
@@ -254,7 +368,8 @@ const struct rw_command rw_cmd_cluster_restore = {
             "\n"
             "Producers wait until a topic is whole. If the command is interrupted, run it "
             "again. A topic that the cluster has with other records is left alone, and the status "
-            "is 7. It is 7 too if a topic's masks withhold records that they cannot check.",
+            "is 7, unless you give --replace. It is 7 too if a topic's masks withhold records that "
+            "they cannot check.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_restore,

@@ -81,6 +81,8 @@ static const struct rw_option options[] = {
     {"list", 0, RW_OPT_FLAG, NULL, "only show the clusters that have written to the bucket", NULL},
     {"from", 0, RW_OPT_STRING, "ID", "which of them to restore", NULL},
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be restored", NULL},
+    {"replace", 0, RW_OPT_FLAG, NULL,
+     "replace a recreated topic; its records move to TOPIC.recreated", NULL},
     {"replicas", 'r', RW_OPT_INT, "N", "default: as before, or one on each broker", NULL},
     {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
     {"no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL},

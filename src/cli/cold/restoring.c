@@ -67,6 +67,7 @@ int rw_cli_restore_init(struct rw_cli_restore *c, struct rw_cli_client *client, 
     int status = rw_cli_restore_begin(c, client, first_topic, arena);
     status = status ? status : rw_cli_restore_read_replicas(c);
     args->no_acls = rw_cli_has(client->cli, "no-acls");
+    args->replaces = rw_cli_has(client->cli, "replace");
     args->takes_over = rw_cli_has(client->cli, "take-over");
     args->is_forced = rw_cli_has(client->cli, "force");
     return !status && args->is_forced && !args->takes_over
@@ -103,8 +104,9 @@ void rw_cli_restore_print_plan(struct rw_cli *cli, const struct rw_restore_plan 
     for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++) {
         const int64_t numbers[] = {t->was->n_partitions, t->replicas, t->offsets, t->groups};
         static const char *const keys[] = {"partitions", "replicas", "offsets", "groups"};
-        const char *action =
-            t->is_repaired && t->fate == RW_TOPIC_KEPT ? "repair" : actions[t->fate];
+        const char *action = t->is_repaired && t->fate == RW_TOPIC_KEPT          ? "repair"
+                             : t->is->is_replaced && t->fate == RW_TOPIC_CREATED ? "replace"
+                                                                                 : actions[t->fate];
         rw_table_cell(&table, "%s", t->is->name);
         rw_table_cell(&table, "%s", action);
         for (size_t i = 0; i < RW_COUNT(numbers); i++)

@@ -1,0 +1,148 @@
+"""Restores beside clients, tools and backups that keep running: restore_in_use.py ROLLWAY"""
+
+import json
+
+from kit import Broker, errors, main, numbered, same, scenario, spawn, text_of, until, values
+from kit.group_requests import commit
+from kit.requests import DELETE, OF_TOPIC
+from kit.secured import Secured
+from kit.txn_requests import Producer
+
+FEW = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
+OLD = numbered("old", 10)
+
+
+def restore(b, *more, status=0):
+    done = b.try_rollway("cluster", "restore", "backup", "-y", *more)
+    same(status, done.returncode, done.stderr)
+    return done.stdout + done.stderr
+
+
+def delete_after_backup(b):
+    b.create("t", 2, max_message_bytes=77777)
+    b.write("t", OLD)
+    until(lambda: not errors(b.coordinator("g").ask(
+        "OffsetCommit", 8, **commit("g", "t", {0: 7}))), "the offset is not committed")
+    b.rollway("cluster", "backup", "backup")
+    b.delete("t")
+    return b
+
+
+def check_restored(b):
+    same((OLD, {0: 7}), (values(b.read("t")), b.committed("g", "t", [0])))
+    same("77777", b.configs("t")["max.message.bytes"])
+
+
+def copies(b):
+    return sorted(topic for topic in b.topics() if topic.startswith("t."))
+
+
+def interrupt_replacing(b):
+    """Kills a restore that waits for the transaction, and returns its producer."""
+    b.create("t")
+    late = Producer(b, "late")
+    late.init()
+    late.write("t", 0, b"late")
+    words = ["cluster", "restore", "backup", "t", "-y", "--replace", "-b", b.address]
+    run = spawn([b.executable, *words], "out")
+    until(lambda: "waiting for an open transaction" in text_of("out"), lambda: text_of("out"))
+    run.kill()
+    run.wait()
+    return late
+
+
+@scenario("--replace finds the deleted topic behind a later backup, and preserves its namesake")
+def _():
+    b = delete_after_backup(Secured(*FEW, anonymous_admin=True))
+    b.allow("deny bob read topic t")
+    b.create("t.recreated")
+    b.create("t", rollway_mask_fields="password")
+    b.write("t", ["trimmed", "new"], key="k")
+    b.delete_records("t", 0, 1)
+    new = b.read("t")
+    assert "hint: --replace" in restore(b, "t", status=7)
+    b.rollway("cluster", "backup", "backup")
+    assert "hint: --replace" in restore(b, "t", status=7)
+    for _ in "before the next backup", "after it":
+        for _ in range(2):
+            restore(b, "t", "--replace")
+        b.rollway("cluster", "backup", "backup")
+    check_restored(b)
+    same((["t.recreated", "t.recreated.2"], new), (copies(b), b.read("t.recreated.2")))
+    assert "t.recreated.2" in b.rollway("acl", "list")
+    b.write("t", ["password=secret"])
+    assert "secret" not in values(b.read("t"))[-1]
+
+
+@scenario("an interrupted --replace resumes, and loses no transaction that commits late")
+def _():
+    b = delete_after_backup(Broker(*FEW))
+    late = interrupt_replacing(b)
+    same("NOT_ENOUGH_REPLICAS", b.produce("t", 0, ["waits"])[0])
+    b.rollway("cluster", "backup", "backup")
+    same("NONE", late.end(True))
+    restore(b, "t", "--replace")
+    check_restored(b)
+    same((["t.recreated"], ["late"]), (copies(b), values(b.read("t.recreated"))))
+
+
+@scenario("no client recreates a topic while it is replaced, and an empty copy is removed")
+def _():
+    b = delete_after_backup(Broker(*FEW, "auto.create.topics.enable=true"))
+    interrupt_replacing(b)
+    b.delete("t")
+    b.ask("Metadata", 9, topics=[{"name": "t"}, {"name": "u"}], allow_auto_topic_creation=True)
+    until(lambda: "u" in b.topics(), "topics are not created automatically")
+    assert "t" not in b.topics()
+    restore(b, "t", "--replace")
+    check_restored(b)
+    same([], copies(b))
+
+
+@scenario("a backup during a restore does not cost the committed offsets")
+def _():
+    b, new = delete_after_backup(Broker(*FEW)), Broker(*FEW)
+    b.create("t", 2, max_message_bytes=0, rollway_restore_pending=77777)
+    b.rollway("cluster", "backup", "backup")
+    assert "lacks records that t had" in restore(new, "--point-in-time", status=1)
+    for cluster in b, new:
+        restore(cluster)
+        check_restored(cluster)
+
+
+@scenario("declared settings do not open a topic that is being restored, and apply afterwards")
+def _():
+    b = delete_after_backup(Broker(*FEW))
+    for topic in "t", "abandoned":
+        b.create(topic, 2, max_message_bytes=0, rollway_restore_pending=1000)
+        declared = {"resource_type": OF_TOPIC, "resource_name": topic, "configs": []}
+        assert not errors(b.ask("AlterConfigs", 2, resources=[declared]))
+        b.configure(topic, max_message_bytes=54321)
+        same("NOT_ENOUGH_REPLICAS", b.produce(topic, 0, ["too early"])[0])
+    restore(b)
+    b.alter(OF_TOPIC, "abandoned", ("rollway.restore.pending", DELETE, None))
+    same(["54321"] * 2, [b.configs(topic)["max.message.bytes"] for topic in ("t", "abandoned")])
+
+
+@scenario("the repair that health advises restores no deleted topic and no removed quota")
+def _():
+    b = Broker(*FEW)
+    b.rollway("quota", "set", "user=ann", "producer_byte_rate=1000")
+    b.create("u")
+    for value in "first", "second", "third":
+        b.write("u", [value])
+    delete_after_backup(b)
+    b.rollway("quota", "remove", "user=ann")
+    b.stop()
+    with open(f"{b.data}/u-0/{0:020}.log", "r+b") as f:
+        f.seek(f.read().index(b"second"))
+        f.write(b"X")
+    b.start()
+    b.try_rollway("consume", "u", "-e")
+    until(lambda: "--repair-only" in b.try_rollway("cluster", "health").stdout, "no advice")
+    restore(b, "--repair-only")
+    same(["first", "second", "third"], values(b.read("u")))
+    same((False, []), ("t" in b.topics(), json.loads(b.rollway("quota", "list", "--json"))))
+
+
+main()
