@@ -93,6 +93,8 @@ bool rw_is_next_member(const char *p, const char *end, char sign, enum rw_hiding
         return rw_read_printed_member(p, end, &next) && next.sign == sign;
     const char *name = p + rw_is_at(p, end, RW_QUOTES ":@"), *behind = rw_end_of_name(name, end);
     p = rw_skip(behind + rw_is_at(behind, end, RW_QUOTES), end, sign == '=' ? "" : RW_BLANKS);
+    if (sign == '-')
+        return behind > name && rw_text_begins(rw_text_between(p, end), "-> ");
     return behind > name && end - p >= 2 && *p == sign && !rw_is_at(p + 1, end, "=\r\n") &&
            (sign == ':' || !rw_is_at(p + 1, end, RW_BLANKS ",;"));
 }

@@ -3,6 +3,7 @@
  *     password=a b n=1      User(password=a, n=1) Password: a b        ?password=a&n=1
  *     --password a          <password>a</password>    {"name":"password","value":"a"}
  *     PASSWORD 'a b'        setPassword("a b")    {cookie=a=1; b=2, n=1}
+ *     Map(password -> a b, n -> 1)
  *
  * Most of these have no grammar, so where the end of a value is unclear, more is masked.
  */
@@ -139,6 +140,14 @@ static struct rw_span read_behind_sign(struct member m, const char *sign)
         sign += 1 + (rw_is_at(sign + 1, m.end, ">") && m.sign == '=' &&
                      (m.is_quoted || m.before == ':'));
     return read_value(&m, sign);
+}
+
+/* Scala's maps. Outside brackets, the value is the rest of the line. */
+static struct rw_span read_behind_arrow(struct member m, const char *arrow_end)
+{
+    m.sign = '-';
+    m.is_json = false;
+    return read_value(&m, arrow_end);
 }
 
 /* ---- a name beside its value ---- */
@@ -389,6 +398,9 @@ struct rw_span rw_value_of(struct rw_value_finder *f, struct rw_str name)
     if (rw_text_begins(m.name, "--") && rw_is_at(p, end, RW_BLANKS ","))
         return read_option(&m, p);
     const char *sign = rw_skip(p, end, m.is_quoted ? RW_SPACE : RW_BLANKS);
+    const bool is_variable = m.before == '$' && sign == p; /* PHP's $token->get() */
+    if (!is_variable && take_text(&sign, end, "->"))
+        return read_behind_arrow(m, sign);
     if (!rw_is_at(sign, end, "=:")) {
         const struct rw_span beside = read_beside(f, m, p);
         return beside.to > beside.from || p > behind ? beside : read_literal(&m, p);

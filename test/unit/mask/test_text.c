@@ -153,6 +153,9 @@ static void test_a_string_behind_its_name(void **state)
     masks(&u, "PASSWORD $$«cut off»");
     masks(&u, "PASSWORD '' LOGIN");
     masks(&u, "CREATE USER 'a'@'h' IDENTIFIED BY '«s»';");
+    masks(&u, "Map(password -> «a b-c», user -> shop)");
+    masks(&u, "Map(\"password\" -> \"«s»\", password->«s») $password->check()");
+    masks(&u, "password -> «a b»");
     masks(&u, "user.setPassword(\"«s»\");");
     masks(&u, "{\"msg\":\"bad password \\\"«s»\\\"\",\"n\":1}");
     masks(&u, "{\"msg\":\"enter password \",\"n\":\"a\"}");
