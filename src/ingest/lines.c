@@ -5,10 +5,13 @@
 #include "ingest/ignore.h"
 #include "ingest/join.h"
 #include "ingest/times.h"
+#include "line/auto.h"
 #include "line/json.h"
+#include "line/nested.h"
 #include "line/parse.h"
 #include "line/text.h"
 #include "mask/masker.h"
+#include "search/service_names.h"
 
 struct rw_str rw_ingest_without_bom(struct rw_str text)
 {
@@ -142,6 +145,40 @@ static bool push_columns(struct rw_ingest *in, struct rw_str line)
     return may_store;
 }
 
+static const struct rw_line_field *find_service(const struct rw_line_field *fields, size_t n)
+{
+    for (const struct rw_str *name = rw_service_names; name->p; name++)
+        for (size_t i = 0; i < n; i++)
+            if (rw_str_eq(fields[i].name, *name) && fields[i].value.text.n > 0)
+                return &fields[i];
+    return NULL;
+}
+
+/* Search takes the service from a wrapper or from wrapped JSON, and its index files depend on that
+ * rule. So the service of wrapped syslog or logfmt is copied, unless the wrapper may name one. */
+static bool hides_service(const struct rw_line_record *r, const struct rw_line_wrapping *w)
+{
+    const enum rw_line_parser form = w->member.p ? rw_line_guess(w->text) : RW_LINE_TEXT;
+    if (form != RW_LINE_SYSLOG && form != RW_LINE_LOGFMT)
+        return false;
+    for (size_t i = 0; i < r->n; i++)
+        if (rw_str_is(r->fields[i].name, "kubernetes"))
+            return false;
+    return !find_service(r->fields, r->n);
+}
+
+static void push_wrapped_service(struct rw_ingest *in, struct rw_str text)
+{
+    struct rw_line_record *r = &in->fields;
+    const size_t outer = r->n, first = r->n += r->inner;
+    text = rw_line_without_colours(text, &r->arena);
+    in->batches.failed |= rw_line_add_guessed(rw_line_guess(text), text, r) == RW_E_NOMEM;
+    const struct rw_line_field *f = find_service(r->fields + first, r->n - first);
+    if (f && !rw_ingest_ignores_header(in, f->name))
+        rw_ingest_push_copy(in, RW_STR_LIT("service_name"), f->value.text);
+    r->n = outer;
+}
+
 static void forget_entry(struct rw_ingest *in, int64_t time_ns)
 {
     *rw_line_entry_of(&in->entries, 0, false) = (struct rw_line_entry){.time_ns = time_ns};
@@ -151,7 +188,7 @@ static void forget_entry(struct rw_ingest *in, int64_t time_ns)
 static struct rw_str mask_before_copying(struct rw_ingest *in, struct rw_str line,
                                          struct rw_line_wrapping *w, struct rw_buf *out)
 {
-    if (in->options.label_fields.n <= 0 && !in->w3c_names.p)
+    if (in->options.label_fields.n <= 0 && !in->w3c_names.p && !hides_service(&in->fields, w))
         return line;
     const struct rw_str masked = rw_ingest_mask_early(in, line, out);
     if (masked.p != line.p) {
@@ -173,6 +210,8 @@ static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t openin
         line = mask_before_copying(in, line, &w, &masked);
     }
     const struct rw_ingest_mark mark = rw_ingest_mark(in);
+    if (hides_service(&in->fields, &w))
+        push_wrapped_service(in, w.text);
     if (opening && opening != in->plain_opening && !w.text.p && !rw_line_is_shipped(&in->fields))
         in->plain_opening = opening;
     const bool added = in->w3c_names.p && line.n > 0 && !push_columns(in, line)

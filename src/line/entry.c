@@ -6,6 +6,7 @@
 #include "line/entry.h"
 
 #include "base/assert.h"
+#include "line/auto.h"
 #include "line/head.h"
 #include "line/level.h"
 #include "line/nested.h"
@@ -138,7 +139,7 @@ static bool may_have_time(struct rw_str text)
 {
     enum { LOOK_BYTES = 200 };
     const char *end = text.p + (text.n < LOOK_BYTES ? text.n : LOOK_BYTES);
-    if (text.n < 2 || text.p[0] == '[' || rw_text_is_digit(text.p[0]))
+    if (text.n < 2 || rw_text_is_among(text.p[0], "[-(<") || rw_text_is_digit(text.p[0]))
         return text.n >= 2;
     for (const char *p = text.p + 1; (p = memchr(p, ':', (size_t)(end - p))); p++)
         if (end - p > 3 && rw_text_is_digit(p[-1]) && rw_text_is_digit(p[1]) && p[3] == ':')
@@ -146,19 +147,38 @@ static bool may_have_time(struct rw_str text)
     return false;
 }
 
-static enum rw_line_place follow_wrapped(struct rw_line_entry *e, struct rw_line_record *r,
-                                         struct rw_str text)
+/* The lines of a stack trace that is_of_trace() cannot know it by, such as Go's "main.main()". */
+static bool may_continue_trace(struct rw_str text)
 {
+    static const char *const starts[] = {
+        " ", "\t", "created by ", "During handling of ", "The above exception ", NULL};
+    if (text.n == 0 || begins_with_one_of(text, starts))
+        return true;
+    const char *open = memchr(text.p, '(', (size_t)text.n);
+    return open && open > text.p && text.p[text.n - 1] == ')' &&
+           !memchr(text.p, ' ', (size_t)(open - text.p));
+}
+
+static enum rw_line_place follow_wrapped(struct rw_line_entry *e, struct rw_line_record *r,
+                                         const struct rw_line_wrapping *w)
+{
+    const struct rw_str text = rw_line_without_colours(w->text, &r->arena);
     struct rw_line_time time;
     enum rw_line_place place;
     if (e->awaits_rest)
         return RW_LINE_GOES_ON;
     if (follow_slow_query(e, text, &place))
         return place;
-    if (rw_line_has_form(text))
+    if (rw_line_has_form(text) || rw_line_guess(text) == RW_LINE_SYSLOG)
         return begin_entry(e, rank_of(r), false);
     e->takes_any_text &= !e->has_paused;
-    return follow_text(e, r, text, may_have_time(text) && rw_line_head_time(text, NULL, &time));
+    const bool has_time =
+        (may_have_time(text) || (e->takes_any_text && text.n > 0 && text.p[0] > ' ')) &&
+        rw_line_head_time(text, NULL, &time);
+    /* A shipper's documents that name no stream may come from different files. */
+    if (e->takes_any_text && !has_time && w->member.p && !rw_line_stream(r, w))
+        e->takes_any_text = may_continue_trace(text);
+    return follow_text(e, r, text, has_time);
 }
 
 static enum rw_line_place follow_bare(struct rw_line_entry *e, struct rw_line_record *r,
@@ -180,8 +200,7 @@ enum rw_line_place rw_line_entry_next(struct rw_line_entry *e, struct rw_line_re
                                       const struct rw_line_wrapping *w, bool has_time)
 {
     const enum rw_line_place place =
-        w->text.p ? follow_wrapped(e, r, rw_line_without_colours(w->text, &r->arena))
-                  : follow_bare(e, r, has_time);
+        w->text.p ? follow_wrapped(e, r, w) : follow_bare(e, r, has_time);
     e->awaits_rest = w->text.p && rw_line_is_piece(r, w);
     e->has_wrappers_time = r->text && w->prefix.time.p && !w->prefix.stream.p;
     return place;

@@ -232,6 +232,14 @@ static void prefer_stated_level(struct rw_line_record *r, struct rw_line_field *
         as_field(name, r->lent_level, ret);
 }
 
+static bool find_deeper(struct rw_line_record *r, struct rw_str name, struct rw_line_field *ret)
+{
+    const size_t from = r->n + r->inner;
+    size_t n;
+    return rw_line_look_deeper(r, &n) == RW_OK && n > 0 &&
+           find_in(&(struct part){r, from, from + n}, name, ret);
+}
+
 bool rw_line_record_find(struct rw_line_record *r, struct rw_str name, struct rw_line_field *ret)
 {
     struct part line = {r, 0, r->n};
@@ -248,7 +256,7 @@ bool rw_line_record_find(struct rw_line_record *r, struct rw_str name, struct rw
     if (rw_str_is(name, "time") && rw_line_head_time(r->message, NULL, &time))
         return as_field(name, time.text, ret);
     struct part inside = {r, r->n, r->n + r->inner};
-    return (r->inner > 0 && find_in(&inside, name, ret)) || found;
+    return (r->inner > 0 && find_in(&inside, name, ret)) || found || find_deeper(r, name, ret);
 }
 
 bool rw_line_record_own_time(struct rw_line_record *r, struct rw_line_value *ret_value)
@@ -279,5 +287,6 @@ bool rw_line_record_find_level(struct rw_line_record *r, struct rw_line_field *r
     rw_line_record_look(r);
     return find_level_in(&(struct part){r, r->n, r->n + r->inner}, ret) ||
            (r->message.n > 0 && r->inner_form != RW_LINE_ACCESS &&
-            as_field(name, rw_line_head_level(r->message), ret));
+            as_field(name, rw_line_head_level(r->message), ret)) ||
+           (r->message.n > 0 && r->message.p[0] == '<' && find_deeper(r, name, ret)); /* <PRI> */
 }

@@ -8,12 +8,14 @@
 #include "line/nested.h"
 
 #include "base/json_scan.h"
+#include "line/auto.h"
 #include "line/head.h"
 #include "line/json.h"
 #include "line/mend.h"
 #include "line/parse.h"
 #include "line/prefix.h"
 #include "line/text.h"
+#include "line/wrapper.h"
 
 static int take_prefix(struct rw_str *line, struct rw_line_record *r)
 {
@@ -66,18 +68,10 @@ static int add_object_and_pairs(struct rw_str line, const char *object, bool has
     return add_pairs((struct rw_str){rest.p + skipped, rest.n - skipped}, r);
 }
 
-static int parse_inner(struct rw_str line, bool has_prefix, struct rw_line_record *r)
+/* What the automatic parser calls text may still have columns, an object or pairs. */
+static int add_fields_of_text(struct rw_str line, bool has_prefix, struct rw_line_record *r)
 {
-    const size_t before = r->n;
-    const bool begins_with_pair = rw_line_is_logfmt(line);
     r->inner_form = RW_LINE_LOGFMT;
-    r->inner_is_quoted = false;
-    if (begins_with_pair) { /* in real logfmt, brackets and commas belong to the values */
-        const int rc = rw_line_parse_logfmt(line, RW_LINE_LOGFMT_STRICT, r, NULL);
-        if (rc != RW_E_INVAL)
-            return rc;
-        r->n = before;
-    }
     const int rc = line.n > 0 && line.p[0] == '#' ? rw_line_parse_slow_query(line, r)
                                                   : rw_line_parse_access(line, r, NULL);
     if (rc != RW_E_INVAL) {
@@ -87,8 +81,20 @@ static int parse_inner(struct rw_str line, bool has_prefix, struct rw_line_recor
     const char *object = rw_line_find_object(line);
     if (object)
         return add_object_and_pairs(line, object, has_prefix, r);
-    r->inner_is_quoted = !begins_with_pair;
+    r->inner_is_quoted = !rw_line_is_logfmt(line);
     return add_pairs(line, r);
+}
+
+/* Any message may begin as syslog does, so that form is left to rw_line_look_deeper(). */
+static int parse_inner(struct rw_str line, bool has_prefix, struct rw_line_record *r)
+{
+    const enum rw_line_parser form = rw_line_has_form(line) ? rw_line_guess(line) : RW_LINE_TEXT;
+    const int rc = rw_line_add_guessed(form, line, r);
+    r->inner_form = form;
+    r->inner_is_quoted = false;
+    if (rc == RW_E_INVAL)
+        return add_fields_of_text(line, has_prefix, r);
+    return !rc && form == RW_LINE_JSON && has_prefix ? add_pairs(line, r) : rc;
 }
 
 struct rw_str rw_line_without_colours(struct rw_str text, struct rw_arena *arena)
@@ -122,5 +128,42 @@ int rw_line_look_inside(struct rw_str message, struct rw_line_record *r)
         rc = parse_log_of_docker(outer, r);
     r->inner = r->n - outer;
     r->n = outer;
+    return rc == RW_E_NOMEM ? rc : RW_OK;
+}
+
+/* Of the message among the fields from `from` on. */
+static int add_fields_of_message(size_t from, struct rw_line_record *r)
+{
+    struct rw_str message = RW_STR_NULL;
+    int best = -1;
+    for (size_t i = from; i < r->n; i++) {
+        const int rank = rw_line_message_rank(r->fields[i].name);
+        if (rank >= 0 && (best < 0 || rank < best) && r->fields[i].value.kind == RW_LINE_STRING) {
+            best = rank;
+            message = r->fields[i].value.text;
+        }
+    }
+    return message.n > 0 ? parse_inner(rw_line_without_colours(message, &r->arena), false, r)
+                         : RW_OK;
+}
+
+int rw_line_look_deeper(struct rw_line_record *r, size_t *ret_n)
+{
+    struct rw_str line = r->message;
+    rw_line_take_prefix(&line);
+    const enum rw_line_parser form = rw_line_guess(line), inner_form = r->inner_form;
+    const size_t outer = r->n, known = r->n + r->inner;
+    const bool inner_is_quoted = r->inner_is_quoted;
+    *ret_n = 0;
+    if (form == RW_LINE_TEXT || !rw_line_unwrap(r).text.p)
+        return RW_OK;
+    r->n = known;
+    int rc = form == RW_LINE_SYSLOG ? rw_line_add_guessed(form, line, r) : RW_OK;
+    if (!rc)
+        rc = add_fields_of_message(form == RW_LINE_SYSLOG ? known : outer, r);
+    *ret_n = r->n - known;
+    r->n = outer;
+    r->inner_form = inner_form;
+    r->inner_is_quoted = inner_is_quoted;
     return rc == RW_E_NOMEM ? rc : RW_OK;
 }

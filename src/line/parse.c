@@ -2,6 +2,7 @@
  * RW_LINE_AUTO, not a mistake. */
 #include "line/parse.h"
 
+#include "line/auto.h"
 #include "line/json.h"
 #include "line/mend.h"
 
@@ -35,7 +36,7 @@ bool rw_line_has_form(struct rw_str line)
     return (line.n > 1 && line.p[0] == '{' && line.p[1] == '"') || rw_line_is_logfmt(line);
 }
 
-static enum rw_line_parser guess(struct rw_str line)
+enum rw_line_parser rw_line_guess(struct rw_str line)
 {
     int32_t i = 0;
     while (i < line.n && (line.p[i] == ' ' || line.p[i] == '\t'))
@@ -52,12 +53,39 @@ static enum rw_line_parser guess(struct rw_str line)
 static int parse_loose_json(struct rw_str line, struct rw_line_record *r)
 {
     struct rw_line_mended mended;
+    const size_t before = r->n;
     const int rc = rw_line_json_object(line, r, NULL);
     if (rc != RW_E_INVAL || !rw_line_mend_json(line, &r->arena, &mended) || mended.is_cut ||
         !rw_line_is_blank((struct rw_str){line.p + mended.used, line.n - mended.used}))
         return rc;
-    r->n = 0;
+    r->n = before;
     return rw_line_json_object(mended.json, r, NULL);
+}
+
+int rw_line_add_guessed(enum rw_line_parser guess, struct rw_str line, struct rw_line_record *r)
+{
+    const size_t before = r->n;
+    const int rc = guess == RW_LINE_JSON ? parse_loose_json(line, r)
+                   : guess == RW_LINE_LOGFMT
+                       ? rw_line_parse_logfmt(line, RW_LINE_LOGFMT_STRICT, r, NULL)
+                   : guess == RW_LINE_SYSLOG ? rw_line_parse_syslog(line, r, NULL)
+                                             : RW_E_INVAL;
+    if (rc == RW_OK || rc == RW_E_NOMEM)
+        return rc;
+    r->n = before;
+    return RW_E_INVAL;
+}
+
+static int parse_automatically(struct rw_str line, struct rw_line_record *r)
+{
+    r->form = rw_line_guess(line);
+    if (r->form == RW_LINE_TEXT)
+        return text(line, r);
+    const int rc = rw_line_add_guessed(r->form, line, r);
+    if (rc != RW_E_INVAL)
+        return rc;
+    rw_line_record_clear(r);
+    return text(line, r);
 }
 
 int rw_line_parse(enum rw_line_parser parser, const struct rw_line_pattern *pattern,
@@ -65,34 +93,24 @@ int rw_line_parse(enum rw_line_parser parser, const struct rw_line_pattern *patt
 {
     if (line.n >= 3 && memcmp(line.p, "\xef\xbb\xbf", 3) == 0) /* the mark of a file's encoding */
         line = (struct rw_str){line.p + 3, line.n - 3};
-    enum rw_line_parser as = parser == RW_LINE_AUTO ? guess(line) : parser;
-    int rc = RW_OK;
     rw_line_record_clear(r);
-    r->form = as;
-    switch (as) {
+    r->form = parser;
+    switch (parser) {
     case RW_LINE_AUTO:
+        break;
     case RW_LINE_TEXT:
-        r->looked = parser == RW_LINE_TEXT; /* as it was asked for, and nothing else */
+        r->looked = true; /* as it was asked for, and nothing else */
         return text(line, r);
     case RW_LINE_JSON:
-        rc = parser == RW_LINE_AUTO ? parse_loose_json(line, r) : rw_line_json_object(line, r, err);
-        break;
+        return rw_line_json_object(line, r, err);
     case RW_LINE_LOGFMT:
-        rc = rw_line_parse_logfmt(
-            line, parser == RW_LINE_AUTO ? RW_LINE_LOGFMT_STRICT : RW_LINE_LOGFMT_LOOSE, r, err);
-        break;
+        return rw_line_parse_logfmt(line, RW_LINE_LOGFMT_LOOSE, r, err);
     case RW_LINE_SYSLOG:
-        rc = rw_line_parse_syslog(line, r, err);
-        break;
+        return rw_line_parse_syslog(line, r, err);
     case RW_LINE_ACCESS:
-        rc = rw_line_parse_access(line, r, err);
-        break;
+        return rw_line_parse_access(line, r, err);
     case RW_LINE_PATTERN:
-        rc = rw_line_parse_pattern(pattern, line, r, err);
-        break;
+        return rw_line_parse_pattern(pattern, line, r, err);
     }
-    if (parser != RW_LINE_AUTO || rc == RW_OK || rc == RW_E_NOMEM)
-        return rc;
-    rw_line_record_clear(r);
-    return text(line, r);
+    return parse_automatically(line, r);
 }

@@ -11,8 +11,11 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "base/mem.h"
+#include "base/trim.h"
 #include "base/units.h"
 #include "line/json.h"
+#include "line/auto.h"
+#include "line/message_field.h"
 #include "line/nested.h"
 #include "line/parse.h"
 #include "search/key.h"
@@ -34,12 +37,14 @@ enum step {
     LEVEL = 8,
     UNESCAPED = 16,
     PARSED = 32,
-    HIDDEN = 64
+    HIDDEN = 64,
+    NAMES_MESSAGE = 128 /* no step: a header says which field is the message */
 };
 /* Lines without the shape, less those with it, after which it is no longer tried, and replaced. */
 enum { SHAPE_MISSES_MAX = 8, NEW_SHAPE_MISSES = 64 };
 
-#define HIDDEN_SUFFIX "_extracted"
+#define HIDDEN_SUFFIX  "_extracted"
+#define MESSAGE_HEADER RW_SEARCH_HEADER_META RW_LINE_MESSAGE_FIELD
 
 #define IS(text, literal) rw_str_eq(text, RW_STR_LIT(literal))
 
@@ -203,7 +208,9 @@ static void read_headers(struct rw_search_record *r)
     }
     r->n_labels = r->fields.n;
     for (rest = r->raw.headers; has_metadata && rw_record_next_header(&rest, &h) == 1;)
-        if (is_metadata(h.key))
+        if (h.value.n == 0 && rw_text_begins(h.key, MESSAGE_HEADER))
+            r->known |= NAMES_MESSAGE;
+        else if (is_metadata(h.key))
             append(r, &r->fields, rw_text_between(h.key.p + prefix, h.key.p + h.key.n),
                    rw_text_of(h.value), RW_SEARCH_METADATA);
     r->n_headers = r->fields.n;
@@ -449,11 +456,40 @@ static const struct rw_search_field *field_of_shape(const struct rw_search_recor
     return r->known & PARSED || at == r->shape->n ? NULL : &r->fields.at[r->n_headers + at];
 }
 
+/* After read_line(). The first field of _msg_field that has a value; else null. */
+static struct rw_str named_message(const struct rw_search_record *r)
+{
+    struct rw_str message = RW_STR_NULL;
+    struct rw_record_header h;
+    for (struct rw_slice rest = r->raw.headers;
+         r->known & NAMES_MESSAGE && rw_record_next_header(&rest, &h) == 1;) {
+        if (!rw_text_skip(&h.key, MESSAGE_HEADER))
+            continue;
+        while (!message.p && h.key.n > 0) {
+            const struct rw_str name = rw_trim(rw_text_cut(&h.key, ','), " ");
+            message = find_field(r, r->n_outer, name);
+            message = message.n > 0 ? rw_text_without_line_end(message) : RW_STR_NULL;
+        }
+    }
+    return message;
+}
+
+/* After parse_line() and read_line(), before the parser looks for the message by itself. */
+static void look_into_named_message(struct rw_search_record *r)
+{
+    const struct rw_str message = named_message(r);
+    if (message.p)
+        r->failed |= rw_line_look_inside(message, &r->parsed) != RW_OK;
+}
+
 static struct rw_str message_of(struct rw_search_record *r)
 {
     int best = INT_MAX;
     read_line(r);
-    struct rw_str message = r->uncoloured;
+    struct rw_str message = named_message(r);
+    if (message.p)
+        return message;
+    message = r->uncoloured;
     for (size_t i = r->n_headers; i < r->n_outer; i++) {
         const struct rw_search_field *f = &r->fields.at[i];
         const int rank = f->value.n > 0 ? rw_line_message_rank(f->name) : -1;
@@ -465,6 +501,8 @@ static struct rw_str message_of(struct rw_search_record *r)
     return rw_text_without_line_end(message);
 }
 
+static void derive_service(struct rw_search_record *r);
+
 static void read_message(struct rw_search_record *r)
 {
     if (!first_time(r, MESSAGE))
@@ -472,11 +510,21 @@ static void read_message(struct rw_search_record *r)
     struct rw_line_record *parsed = &r->parsed;
     read_line(r);
     parse_line(r);
+    look_into_named_message(r);
     r->failed |= rw_line_record_look(parsed) != RW_OK;
     add_parsed(r, parsed->n, parsed->n + parsed->inner,
                parsed->inner_form == RW_LINE_JSON     ? RW_SEARCH_JSON
                : parsed->inner_form == RW_LINE_ACCESS ? RW_SEARCH_ACCESS
                                                       : RW_SEARCH_LOGFMT);
+    const size_t from = parsed->n + parsed->inner;
+    size_t deeper = 0;
+    r->failed |= rw_line_look_deeper(parsed, &deeper) != RW_OK;
+    if (!deeper)
+        return;
+    derive_service(r); /* index files hold the service that is found without these fields */
+    add_parsed(r, from, from + deeper,
+               rw_line_guess(parsed->message) == RW_LINE_SYSLOG ? RW_SEARCH_SYSLOG
+                                                                : RW_SEARCH_LOGFMT);
 }
 
 /* ---- what is derived ---- */
@@ -507,7 +555,8 @@ static void derive_service(struct rw_search_record *r)
         read_message(r);
         name = find_any(r, r->n_outer, r->fields.n, rw_service_names);
     }
-    r->fields.at[SERVICE_AT].value = name.p ? name : r->topic;
+    if (!r->fields.at[SERVICE_AT].value.p) /* read_message() may have set it */
+        r->fields.at[SERVICE_AT].value = name.p ? name : r->topic;
 }
 
 static enum rw_search_level level_of_headers(struct rw_search_record *r)
@@ -540,6 +589,7 @@ static enum rw_search_level level_of_line(struct rw_search_record *r)
     if (level && !may_wrap_a_level(r))
         return level;
     parse_line(r);
+    look_into_named_message(r);
     return rw_line_record_find_level(&r->parsed, &f)
                ? rw_search_level_of_field(f.name, plain_value(r, f.value.text))
                : RW_SEARCH_UNKNOWN;
@@ -650,20 +700,22 @@ static struct rw_str computed(struct rw_search_record *r, struct rw_str name)
 
 static bool is_hidden(struct rw_search_record *r, const struct rw_search_field *f)
 {
+    if (f->origin == RW_SEARCH_METADATA)
+        return IS(f->name, "topic");
     if (f->name.n > 0 && f->name.p[0] == '_')
         return !IS(f->name, "_msg") && !rw_search_field_is_stored(f->name);
     const struct rw_str own = find_field(r, r->n_headers, f->name);
     return IS(f->name, "topic") || (own.p && !rw_str_eq(own, f->value));
 }
 
-/* A line's own "topic" is topic_extracted, as in Loki. */
+/* The "topic" of a line or of its metadata is topic_extracted, as in Loki. */
 static void add_hidden(struct rw_search_record *r)
 {
     if (!first_time(r, HIDDEN))
         return;
     derive_service(r);
     read_message(r);
-    for (size_t i = r->n_headers, n = r->fields.n; i < n; i++) {
+    for (size_t i = r->n_labels, n = r->fields.n; i < n; i++) {
         const struct rw_search_field f = r->fields.at[i];
         if (!is_hidden(r, &f))
             continue;
