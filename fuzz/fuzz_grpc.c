@@ -8,6 +8,7 @@
 #include "broker/grpc/json.h"
 #include "broker/grpc/session.h"
 #include "broker/metrics/metrics.h"
+#include "broker/rpc/otlp.h"
 #include "broker/rpc/records.h"
 #include "base/mem.h"
 #include "fuzz.h"
@@ -91,6 +92,20 @@ static const struct rw_rpc_method methods[] = {
      .bulk = 2},
     {0}};
 
+static void echo_export(struct rw_rpc_call *call)
+{
+    ((struct rw_rpc_export *)call->state)->reply_type = RW_HTTP_JSON;
+    echo_first(call);
+}
+
+static const struct rw_rpc_method otlp_http = {"/v1/logs", .begin = echo_export, RW_HTTP_INGEST};
+
+static void ignore_rejection(struct rw_grpc_session *s, const char *route, int status,
+                             const char *why)
+{
+    (void)s, (void)route, (void)status, (void)why;
+}
+
 /* ---- a loop whose time the input moves ---- */
 
 static struct rw_timers timers;
@@ -157,8 +172,9 @@ static void fuzz_http2(size_t piece, struct rw_slice rest)
     RW_ASSERT(broker.rpc);
     broker.front = &shard;
     rw_rpc_start(&shard);
-    struct rw_grpc_session s = {broker.rpc->hubs, .flush.run = send_to_nobody, admit_all,
-                                .log_out = rw_free};
+    struct rw_grpc_session s = {
+        broker.rpc->hubs,   .flush.run = send_to_nobody, admit_all,
+        .log_out = rw_free, .otlp_http = &otlp_http,     .warn_rejected = ignore_rejection};
     int code = rw_grpc_session_init(&s) ||
                rw_grpc_session_receive(&s, rw_slice(preface, sizeof(preface) - 1));
     for (size_t n; !code && rest.n; rest = rw_slice(rest.p + n, rest.n - n)) {

@@ -168,6 +168,8 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     b->cut_lines = rw_cut_lines_new(b->env->sync);
     b->rpc = rw_rpc_new_hubs(b->n_fronts, rw_rpc_methods, (size_t)config->rpc_bytes_max,
                              (size_t)rw_config_memory_share(b->config, RW_MEMORY_HTTP));
+    if (b->rpc)
+        b->rpc->ingest_bytes_max = (size_t)config->ingest_bytes_max;
     if (config->is_broker)
         rc = rw_link_new(b, &link_hooks);
     rc = b->api && b->budgets && b->addresses && b->search && b->gauges && b->cold && b->schemas &&

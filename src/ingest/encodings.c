@@ -52,6 +52,17 @@ bool rw_ingest_knows_encoding(const char *name)
     return is_deflate(name) || find_codec(name, &codec);
 }
 
+bool rw_ingest_is_protobuf(const char *content_type, struct rw_str body)
+{
+    const size_t n = strlen(content_type);
+    if (!memmem(content_type, n, "proto", 5) && !memmem(content_type, n, "grpc", 4))
+        return false;
+    for (int32_t i = 0; i < body.n; i++)
+        if ((uint8_t)body.p[i] < ' ' && !memchr("\t\n\r\x1b", body.p[i], 4))
+            return true;
+    return false;
+}
+
 /* RFC 8878, 3.1.1.1. Sizes of one or two bytes are too small to matter. */
 static uint64_t size_of_zstd(const uint8_t *p)
 {

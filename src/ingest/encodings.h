@@ -8,6 +8,9 @@
  * the header must not be stored as lines. "none": plain. */
 const char *rw_ingest_encoding_of(const char *header, struct rw_slice body);
 bool rw_ingest_knows_encoding(const char *name);
+/* Whether a decompressed body is protobuf. Neither sign is enough alone: senders mislabel text, and
+ * logs such as those of FIX have control characters. */
+bool rw_ingest_is_protobuf(const char *content_type, struct rw_str body);
 /* What the body says that it unpacks to, at least; 0: it does not say. gzip says it at its end, so
  * there it may be any number if the body is cut off. */
 uint64_t rw_ingest_announced_size(const char *name, struct rw_slice body);

@@ -181,16 +181,17 @@ static void mix(struct rw_password_trial *t, const void *p, size_t n)
     rw_scram_hmac(RW_SASL_SCRAM_256, rw_slice(t->mark, RW_MARK_BYTES), rw_slice(p, n), t->mark);
 }
 
-/* False: no memory. */
+/* False: try again, because the users are not loaded or memory is short. */
 static bool add_secret(struct rw_credentials *c, int mechanism)
 {
     const struct rw_service *service = c->shard->broker->service;
     struct rw_password_trial *t = c->trial;
     struct rw_scram_secret secret;
-    if (!rw_gate_offers(c->gate, mechanism) || !service->scram_secret ||
-        service->scram_secret(c->shard, rw_str(c->user), mechanism, &secret) ||
-        secret.stored_key.n != rw_scram_size(mechanism))
+    if (!rw_gate_offers(c->gate, mechanism) || !service->scram_secret)
         return true;
+    const int rc = service->scram_secret(c->shard, rw_str(c->user), mechanism, &secret);
+    if (rc || secret.stored_key.n != rw_scram_size(mechanism))
+        return rc == RW_OK || rc == RW_E_NOT_FOUND;
     void *salt = rw_arena_alloc(&c->arena, secret.salt.n + 1);
     if (!salt)
         return false;

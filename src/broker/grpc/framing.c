@@ -30,7 +30,7 @@ int rw_grpc_unframe(struct rw_grpc_framer *f, struct rw_slice *rest, size_t byte
     if ((f->n_prefix += head.n) < sizeof(f->prefix))
         return RW_E_SHORT;
     const size_t size = rw_load_be32(f->prefix + 1);
-    if (f->prefix[0] > is_gzip)
+    if (f->prefix[0] > (is_gzip || f->keeps_compressed))
         return f->prefix[0] == 1 ? RW_E_UNSUPPORTED : RW_E_CORRUPT;
     if (size > bytes_max)
         return RW_E_TOO_BIG;
@@ -41,7 +41,7 @@ int rw_grpc_unframe(struct rw_grpc_framer *f, struct rw_slice *rest, size_t byte
     if (f->body.failed || f->body.n < size)
         return f->body.failed ? RW_E_NOMEM : RW_E_SHORT;
     f->n_prefix = 0;
-    return f->prefix[0] && size ? decompress_body(f, bytes_max) : RW_OK;
+    return f->prefix[0] && size && !f->keeps_compressed ? decompress_body(f, bytes_max) : RW_OK;
 }
 
 int64_t rw_grpc_timeout_us(struct rw_str text)

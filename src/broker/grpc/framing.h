@@ -9,6 +9,7 @@ struct rw_grpc_framer {
     uint8_t prefix[5]; /* 1 if it is compressed, and its length */
     size_t n_prefix;
     struct rw_buf body;
+    bool keeps_compressed; /* the method decompresses, so any codec passes */
 };
 
 /*

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "broker/grpc/export.h"
 #include "broker/grpc/framing.h"
 #include "broker/http/tenant.h"
 
@@ -28,6 +29,12 @@ struct stream {
     struct rw_grpc_framer framer;
     size_t held, owed; /* owed: of the window */
     bool is_gzip, has_answered, is_deferred, is_finished;
+
+    /* Of OTLP. */
+    const char *route; /* NULL: the stream is of another method */
+    struct rw_rpc_export *request;
+    bool is_plain, is_protobuf; /* plain: OTLP/HTTP, without gRPC's prefixes and trailers */
+    struct rw_buf plain_reply;
 };
 
 static nghttp2_nv header(const char *name, const char *value)
@@ -57,10 +64,49 @@ static void check_submitted(struct stream *st, int code)
         nghttp2_submit_rst_stream(st->session->h2, 0, st->id, NGHTTP2_INTERNAL_ERROR);
 }
 
+static ssize_t offer_plain_reply(nghttp2_session *h2, int32_t id, uint8_t *buf, size_t room,
+                                 uint32_t *flags, nghttp2_data_source *source, void *arg)
+{
+    struct rw_buf *reply = source->ptr;
+    const size_t n = reply->n < room ? reply->n : room;
+    (void)h2, (void)id, (void)arg;
+    memcpy(buf, reply->p, n);
+    rw_buf_consume(reply, n);
+    *flags = reply->n ? 0 : NGHTTP2_DATA_FLAG_EOF;
+    return (ssize_t)n;
+}
+
+static void submit_plain_reply(struct stream *st, enum rw_rpc_status status, const char *why)
+{
+    struct rw_buf *reply = &st->plain_reply;
+    char http[12];
+    (void)snprintf(http, sizeof(http), "%d", rw_grpc_export_http_status(status));
+    const char *type =
+        status ? rw_grpc_export_error(reply, st->is_protobuf, why) : st->request->reply_type;
+    if (!status) {
+        const struct rw_slice out = rw_rpc_output(st->call);
+        RW_ASSERT(out.n >= RW_RPC_PREFIX);
+        rw_buf_add(reply, out.p + RW_RPC_PREFIX, out.n - RW_RPC_PREFIX);
+    }
+    const nghttp2_nv all[] = {header(":status", http), header("content-type", type),
+                              header("retry-after", "1")};
+    const nghttp2_data_provider data = {.source.ptr = reply, .read_callback = offer_plain_reply};
+    st->is_finished = true;
+    check_submitted(st, nghttp2_submit_response(st->session->h2, st->id, all,
+                                                RW_COUNT(all) - (status != RW_RPC_UNAVAILABLE),
+                                                reply->n ? &data : NULL));
+}
+
 /* As trailers, or as all that there is of an answer. */
 static void submit_status(struct stream *st, const char *http, enum rw_rpc_status status,
                           const char *why)
 {
+    if (status && st->route)
+        st->session->warn_rejected(st->session, st->route, rw_grpc_export_http_status(status), why);
+    if (st->is_plain) {
+        submit_plain_reply(st, status, why);
+        return;
+    }
     struct rw_buf message = {0};
     const char number[] = {(char)('0' + status / 10), (char)('0' + status % 10), 0};
     if (status)
@@ -130,7 +176,9 @@ static uint32_t reset_code_of(enum rw_rpc_status status)
 
 static void give_window_back(struct stream *st)
 {
-    if (!st->owed || (st->call && !rw_rpc_wants_input(st->call)))
+    /* Some HTTP clients read the response only when they have sent the whole body. */
+    const bool is_discarding = st->is_plain && st->call && st->call->has_ended;
+    if (!st->owed || (!is_discarding && st->call && !rw_rpc_wants_input(st->call)))
         return;
     check_submitted(st, nghttp2_session_consume_stream(st->session->h2, st->id, st->owed));
     st->owed = 0;
@@ -152,7 +200,7 @@ static void pass_news_on(struct rw_rpc_call *call)
     if (call->is_cut && st->has_answered) {
         st->is_finished = true;
         nghttp2_submit_rst_stream(s->h2, 0, st->id, reset_code_of(call->status));
-    } else if (!st->has_answered && has_output) {
+    } else if (!st->has_answered && has_output && !st->is_plain) {
         begin_answer(st);
     } else if (!st->has_answered && call->has_ended) {
         submit_status(st, "200", call->status, call->why);
@@ -186,6 +234,7 @@ static int begin_headers(nghttp2_session *h2, const nghttp2_frame *frame, void *
     s->grpc = (struct rw_grpc_head){0};
     s->head.authorization[0] = s->head.forwarded_for[0] = s->head.origin[0] = 0;
     s->head.topic[0] = 0;
+    rw_buf_clear(&s->export_head);
     rw_http_forget_tenant(&s->head);
     return 0;
 }
@@ -203,6 +252,11 @@ static bool is_grpc_type(struct rw_str type)
     return rw_str_is(type, "application/grpc") || rw_str_is(type, "application/grpc+proto");
 }
 
+static bool is_export(const struct rw_grpc_head *g)
+{
+    return g->method && g->method->guard == RW_HTTP_INGEST;
+}
+
 static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name_bytes,
                        size_t n_name, const uint8_t *value_bytes, size_t n_value, uint8_t flags,
                        void *arg)
@@ -217,18 +271,22 @@ static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const ui
         g->is_too_long = true;
     } else if (rw_str_is(name, ":path")) {
         g->method = rw_rpc_find_method(s->hub->all->methods, value);
+        if (!g->method && rw_grpc_is_otlp_path(value))
+            g->method = s->otlp_http;
     } else if (rw_str_is(name, ":method")) {
         g->is_post = rw_str_is(value, "POST");
     } else if ((name.n > 0 && name.p[0] == ':') || rw_str_is(name, "te")) {
         return 0; /* every call has them, and they say nothing here */
     } else if (rw_str_is(name, "content-type")) {
         g->is_grpc = is_grpc_type(value);
+        g->is_protobuf = memmem(value.p, n_value, "protobuf", strlen("protobuf"));
     } else if (rw_str_is(name, "grpc-timeout")) {
         g->timeout_us = rw_grpc_timeout_us(value);
         g->timeout_us -= !g->timeout_us;
     } else if (rw_str_is(name, "grpc-encoding")) {
         g->is_gzip = rw_str_is(value, "gzip");
         g->is_packed = !rw_str_is(value, "identity");
+        (void)snprintf(g->encoding, sizeof(g->encoding), "%.*s", value.n, value.p);
     } else if (rw_str_is(name, "authorization")) {
         keep_header(s, r->authorization, sizeof(r->authorization), value);
     } else if (rw_str_is(name, "x-forwarded-for") || rw_str_is(name, "x-real-ip") ||
@@ -247,20 +305,37 @@ static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const ui
     } else {
         rw_http_note_header(r, name);
     }
+    if (is_export(g) && !g->is_too_long)
+        rw_grpc_export_header(&s->export_head, g->method != s->otlp_http, name, value);
     return 0;
 }
 
 static enum rw_rpc_status check_head(const struct rw_grpc_head *g, const char **ret_why)
 {
-    *ret_why = g->is_too_long                ? "the headers are too large"
-               : g->timeout_us < 0           ? "grpc-timeout is malformed"
-               : !g->method                  ? "there is no such method"
-               : g->is_packed && !g->is_gzip ? "of the compressions, only gzip is known"
-                                             : NULL;
+    *ret_why = g->is_too_long      ? "the headers are too large"
+               : g->timeout_us < 0 ? "grpc-timeout is malformed"
+               : !g->method        ? "there is no such method"
+               : g->is_packed && !g->is_gzip && !is_export(g)
+                   ? "of the compressions, only gzip is known"
+                   : NULL;
     return g->is_too_long      ? RW_RPC_RESOURCE_EXHAUSTED
            : g->timeout_us < 0 ? RW_RPC_INVALID_ARGUMENT
            : *ret_why          ? RW_RPC_UNIMPLEMENTED
                                : RW_RPC_OK;
+}
+
+static void prepare_export(struct stream *st)
+{
+    struct rw_grpc_session *s = st->session;
+    struct rw_rpc_call *call = st->call;
+    const char *head = rw_arena_cstr(&call->arena, rw_str(rw_buf_cstr(&s->export_head)));
+    const char *encoding = rw_arena_cstr(&call->arena, rw_str(s->grpc.encoding));
+    st->framer.keeps_compressed = s->grpc.is_packed;
+    call->state = st->request = rw_rpc_array(call, 1, sizeof(*st->request));
+    if (st->request && head && encoding && !s->export_head.failed)
+        *st->request = (struct rw_rpc_export){s->server, head, .encoding = encoding};
+    else
+        rw_rpc_no_memory(call);
 }
 
 static void open_call(struct stream *st)
@@ -269,10 +344,13 @@ static void open_call(struct stream *st)
     const struct rw_grpc_head *g = &s->grpc;
     const struct rw_rpc_caller caller = {s->peer, .topic = s->head.topic, s->head.tenant};
     const char *why;
-    if (!g->is_too_long && (!g->is_post || !g->is_grpc)) {
-        submit_status(
-            st, "415", RW_RPC_UNIMPLEMENTED,
-            "HTTP/2 is for gRPC with protobuf only; everything else is served by HTTP/1.1");
+    st->route = is_export(g) ? g->method->path : NULL;
+    st->is_plain = is_export(g) && g->method == s->otlp_http;
+    st->is_protobuf = g->is_protobuf;
+    if (!g->is_too_long && (!g->is_post || g->is_grpc == st->is_plain)) {
+        submit_status(st, "415", RW_RPC_UNIMPLEMENTED,
+                      "HTTP/2 is for gRPC with protobuf and OTLP only; everything else is served "
+                      "by HTTP/1.1");
         return;
     }
     enum rw_rpc_status status = check_head(g, &why);
@@ -280,12 +358,14 @@ static void open_call(struct stream *st)
     if (!status && g->method->guard != RW_HTTP_PUBLIC && (why = s->head.tenant_problem))
         status = RW_RPC_INVALID_ARGUMENT;
     if (status || !(st->call = rw_rpc_open(s->hub, g->method, &caller, g->timeout_us, &why))) {
-        submit_status(st, "200", status ? status : RW_RPC_RESOURCE_EXHAUSTED, why);
+        submit_status(st, "200", status ? status : rw_rpc_busy_status(g->method), why);
         return;
     }
     st->call->door = st;
     st->call->tell_door = pass_news_on;
-    st->call->compresses = st->is_gzip = g->is_gzip;
+    st->call->compresses = st->is_gzip = g->is_gzip && !st->is_plain;
+    if (is_export(g))
+        prepare_export(st);
     st->login = s->log_in(s, st->call);
 }
 
@@ -304,6 +384,15 @@ static struct stream *open_stream(struct rw_grpc_session *s, int32_t id)
     return st;
 }
 
+static void put_message(struct stream *st)
+{
+    if (st->request && !st->framer.prefix[0])
+        st->request->encoding = NULL;
+    rw_rpc_put(st->call, &st->framer.body);
+    rw_rpc_hold(st->call, &st->held, 0);
+    rw_rpc_note_partial(st->call, false);
+}
+
 static int take_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
 {
     struct rw_grpc_session *s = arg;
@@ -312,23 +401,36 @@ static int take_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *arg
         s->taken = rw_load_be64(frame->ping.opaque_data);
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA)
         return 0;
-    const struct stream *st = is_request(frame) ? open_stream(s, id) : stream_of(h2, id);
+    struct stream *st = is_request(frame) ? open_stream(s, id) : stream_of(h2, id);
     if (!st || !st->call || !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
         return 0;
+    if (st->is_plain)
+        put_message(st);
     if (st->framer.n_prefix)
         rw_rpc_fail(st->call, RW_RPC_INVALID_ARGUMENT, "the request ends inside a message");
     rw_rpc_end_input(st->call);
     return 0;
 }
 
+/* As rw_grpc_unframe(), for a message that ends with its stream. */
+static int take_plain_body(struct rw_buf *body, struct rw_slice *rest, size_t bytes_max)
+{
+    if (body->n + rest->n > bytes_max)
+        return RW_E_TOO_BIG;
+    rw_buf_add(body, rest->p, rest->n);
+    rest->n = 0;
+    return body->failed ? RW_E_NOMEM : RW_E_SHORT;
+}
+
 static void take_messages(struct stream *st, struct rw_slice rest)
 {
     struct rw_rpc_call *call = st->call;
+    const size_t bytes_max = rw_rpc_message_bytes_max(call), before = st->framer.body.n;
     while (rest.n && rw_rpc_check_memory(call)) {
-        const int code =
-            rw_grpc_unframe(&st->framer, &rest, rw_rpc_message_bytes_max(call), st->is_gzip);
+        const int code = st->is_plain ? take_plain_body(&st->framer.body, &rest, bytes_max)
+                                      : rw_grpc_unframe(&st->framer, &rest, bytes_max, st->is_gzip);
         if (code == RW_OK)
-            rw_rpc_put(call, &st->framer.body);
+            put_message(st);
         else if (code == RW_E_TOO_BIG)
             rw_rpc_fail_too_large(call);
         else if (code == RW_E_NOMEM)
@@ -338,7 +440,9 @@ static void take_messages(struct stream *st, struct rw_slice rest)
                         "a message has a bad prefix, or is not compressed as grpc-encoding says");
         rw_rpc_hold(call, &st->held, st->framer.body.cap);
     }
-    rw_rpc_note_partial(call, st->framer.n_prefix > 0);
+    if (st->framer.body.n / STREAM_WINDOW > before / STREAM_WINDOW)
+        rw_rpc_note_partial(call, false); /* a large message that makes progress has not stalled */
+    rw_rpc_note_partial(call, st->is_plain || st->framer.n_prefix > 0);
 }
 
 static int take_data(nghttp2_session *h2, uint8_t flags, int32_t id, const uint8_t *p, size_t n,
@@ -364,6 +468,7 @@ static void free_stream(struct stream *st)
     st->session->n_streams--;
     rw_list_remove(&st->link);
     rw_buf_deinit(&st->framer.body);
+    rw_buf_deinit(&st->plain_reply);
     rw_free(st);
 }
 
@@ -416,6 +521,7 @@ void rw_grpc_session_deinit(struct rw_grpc_session *s)
     for (struct rw_link *it; (it = rw_list_pop(&s->streams));)
         free_stream(RW_CONTAINER(it, struct stream, link));
     rw_list_remove(&s->flush.link);
+    rw_buf_deinit(&s->export_head);
     rw_buf_deinit(&s->out);
 }
 

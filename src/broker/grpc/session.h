@@ -15,6 +15,11 @@ struct rw_grpc_session {
     void *(*log_in)(struct rw_grpc_session *s, struct rw_rpc_call *call);
     void (*log_out)(void *login);
     struct rw_net_peer peer;
+    /* For ingestion; all may be NULL if no method has that guard. */
+    struct rw_http *server;
+    const struct rw_rpc_method *otlp_http;
+    void (*warn_rejected)(struct rw_grpc_session *s, const char *route, int status,
+                          const char *why);
 
     struct rw_buf out;
     struct rw_http_request head; /* what HTTP's rules of access look at, of the last request */
@@ -30,7 +35,10 @@ struct rw_grpc_session {
         size_t bytes;
         int64_t timeout_us; /* -1: malformed */
         bool is_post, is_grpc, is_gzip, is_packed, is_too_long;
+        bool is_protobuf;
+        char encoding[32];
     } grpc;
+    struct rw_buf export_head; /* see struct rw_rpc_export */
     size_t out_max;
 };
 

@@ -10,6 +10,9 @@
 #include "broker/grpc/grpc.h"
 #include "broker/grpc/session.h"
 #include "broker/http/login.h"
+#include "broker/http/subrequest.h"
+#include "broker/http/warnings.h"
+#include "broker/rpc/otlp.h"
 
 enum { READ_BYTES = 256 << 10, SEND_BYTES = 256 << 10, KEPT_BYTES = 4096 };
 enum { FIRST_WINDOW_BYTES = 65535 }; /* every client takes so much, even if it does not read */
@@ -95,6 +98,11 @@ static void log_out(void *login)
 }
 
 /* ---- out ---- */
+
+static void warn_rejected(struct rw_grpc_session *s, const char *route, int status, const char *why)
+{
+    rw_http_warn_rejected(connection_of(s)->http, route, status, why);
+}
 
 /* False: the connection is lost. */
 static bool send_output(struct connection *c)
@@ -210,7 +218,11 @@ void rw_grpc_connection(struct rw_http_call *http)
     c->session.log_in = log_in;
     c->session.log_out = log_out;
     c->session.peer = http->peer;
-    /* The check of the host's name is against web pages, and no browser speaks gRPC. */
+    c->session.server = rw_http_server_of(http);
+    c->session.otlp_http = &rw_rpc_otlp_http;
+    c->session.warn_rejected = warn_rejected;
+    /* The check of the host's name is against web pages. No browser speaks cleartext HTTP/2, and
+     * over TLS the broker picks HTTP/1.1 if the client offers it. */
     memcpy(c->session.head.host, "localhost", sizeof("localhost"));
     c->http = http;
     c->sock = rw_http_socket(http);

@@ -6,9 +6,10 @@
 #include "base/json.h"
 #include "base/varint.h"
 #include "broker/http/http_private.h"
+#include "broker/http/subrequest.h"
+#include "broker/http/warnings.h"
 
 #define STREAM_FULL_BYTES    (256u << 10)
-#define REFUSALS_EVERY_US    10000000
 #define WEBSOCKET_KEY_LENGTH 24
 
 static const char *reason(int status)
@@ -72,6 +73,10 @@ void rw_http_answer(struct rw_http_call *call, int status, const char *type, con
                     size_t n)
 {
     struct rw_http_conn *c = rw_http_conn_of(call);
+    if (c->subrequest) {
+        rw_http_end_subrequest(c, status, type, rw_slice(body, n));
+        return;
+    }
     if (status != 204)
         rw_buf_printf(&call->headers, "Content-Length: %zu\r\n", n);
     put_head(c, status, type);
@@ -132,30 +137,23 @@ void rw_http_fail_for_quota(struct rw_http_call *call, int32_t wait_ms, const ch
                  rw_principal_name(&call->principal), quota, seconds);
 }
 
-/* Many shippers drop a refused request without a word, so the operator learns it here. */
-static void log_refused_write(struct rw_http_conn *c, int status, const char *why)
-{
-    int64_t now_us = rw_shard_now_us(c->call.shard);
-    if (!c->route || c->route->guard != RW_HTTP_INGEST || now_us < c->http->quiet_until_us)
-        return;
-    c->http->quiet_until_us = now_us + REFUSALS_EVERY_US;
-    rw_diag(c->call.shard->env->diag, RW_WARN, "http", "refused logs",
-            rw_kv_str("peer", c->call.peer.text), rw_kv_str("route", c->route->path),
-            rw_kv_int("status", status), rw_kv_str("reason", why));
-}
-
 /* OTLP's clients show the reason only if it comes in the encoding of their request. */
 static bool wants_rpc_status(const struct rw_http_request *r)
 {
     return strstr(r->path, "/v1/logs") && strcasestr(r->content_type, "protobuf");
 }
 
-static void answer_rpc_status(struct rw_http_call *call, int status, const char *text)
+void rw_http_put_rpc_status(struct rw_buf *out, const char *text)
 {
     uint8_t head[11] = {2 << 3 | 2}; /* google.rpc.Status: the message is field 2, with a length */
+    rw_buf_add(out, head, 1 + rw_uvarint_put(head + 1, strlen(text)));
+    rw_buf_add_str(out, text);
+}
+
+static void answer_rpc_status(struct rw_http_call *call, int status, const char *text)
+{
     struct rw_buf out = {0};
-    rw_buf_add(&out, head, 1 + rw_uvarint_put(head + 1, strlen(text)));
-    rw_buf_add_str(&out, text);
+    rw_http_put_rpc_status(&out, text);
     rw_http_answer(call, status, "application/x-protobuf", out.p, out.failed ? 0 : out.n);
     rw_buf_deinit(&out);
 }
@@ -168,12 +166,17 @@ void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...
     va_start(args, format);
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
+    if (c->subrequest) {
+        rw_http_answer_text(call, status, RW_HTTP_TEXT, text);
+        return;
+    }
     if (status == 403 && c->is_routed && c->http->args.policy.has_authorizer &&
         !call->principal.name)
         status = 401; /* so that a browser asks for a login */
     if (status == 429 && c->route && c->route->methods & RW_HTTP_BUSY_IS_503)
         status = 503;
-    log_refused_write(c, status, text);
+    if (c->route && c->route->guard == RW_HTTP_INGEST)
+        rw_http_warn_rejected(call, NULL, status, text);
     if (status == 401)
         rw_buf_add_str(&call->headers, RW_HTTP_LOG_IN);
     if ((status == 429 || status == 503) && !strstr(rw_buf_cstr(&call->headers), "Retry-After:"))

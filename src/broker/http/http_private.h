@@ -10,8 +10,11 @@
 enum {
     RW_HTTP_BODY_BYTES = 65536, /* of a form, and of a body that is thrown away */
     RW_HTTP_SEARCHES_MAX = 56,
+    RW_HTTP_RECENT_BODIES = 4096,
     RW_HTTP_PROBES_ROOM = 16 /* connections that searches and writes leave free */
 };
+
+#define RW_HTTP_NOT_SERVING "the broker is starting or stopping"
 
 /* ---- parse.c ---- */
 
@@ -104,6 +107,7 @@ struct rw_http_conn {
     struct rw_msg move;
     int64_t used_us;
     struct rw_sock *sock; /* NULL: the peer has left, and a handler still has the call */
+    struct rw_http_subrequest *subrequest; /* takes the response instead of a socket; or NULL */
     enum rw_http_phase phase;
     enum rw_http_framing framing;
     const struct rw_http_route *route; /* NULL: none fits */
@@ -149,10 +153,13 @@ struct rw_http {
     _Atomic size_t body_bytes;          /* of all requests */
     _Atomic size_t unpacked_bytes;      /* unpacked.c */
     _Atomic bool serving;               /* guarded routes are open */
-    _Atomic int64_t quiet_until_us;     /* no refusal is logged before */
     struct rw_mutex *arrival_mutex;
     int64_t arrival_ms,
         arrival_us; /* the wall clock, and the monotonic one when that last changed */
+
+    /* warnings.c's. Each kind has its own rate limit, so that retries do not hide a loss. */
+    _Atomic int64_t next_rejection_us, next_retry_us, next_duplicate_us;
+    _Atomic uint64_t recent_bodies[RW_HTTP_RECENT_BODIES];
 
     struct rw_http_front fronts[];
 };
@@ -189,6 +196,12 @@ void rw_http_end_call(struct rw_http_conn *c);
 /* For the listener. */
 void rw_http_accepted(void *http, struct rw_sock *take_sock);
 
+/* ---- subrequest.c ---- */
+
+/* Passes the response on, and frees c. */
+void rw_http_end_subrequest(struct rw_http_conn *c, int status, const char *type,
+                            struct rw_slice body);
+
 /* ---- sampler.c ---- */
 
 void rw_http_start_sampler(struct rw_http *h);
@@ -197,6 +210,9 @@ void rw_http_stop_sampler(struct rw_http *h);
 
 /* ---- routes.c, monitoring.c ---- */
 
+/* NULL: no route of the table fits the request. */
+const struct rw_http_route *rw_http_find_route(const struct rw_http_route *table,
+                                               struct rw_http_conn *c);
 /* Finds the route of a request whose head is complete, and decides on its body. */
 enum rw_http_body rw_http_admit(struct rw_http_parser *p);
 /* Hands a connection that has begun with HTTP/2's preface to the service. False: not now. */

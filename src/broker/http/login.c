@@ -38,7 +38,8 @@ static void review_login(struct rw_timer *t)
     const struct rw_shard *s = l->credentials.shard;
     if (rw_shard_wall_ms(s) >= l->credentials.ends_ms)
         refuse_login(l, 401, "the token has expired: log in again");
-    else if (l->passwords && l->passwords != mark_of_passwords(s, l->who.name))
+    else if (l->passwords && rw_access_image(s) &&
+             l->passwords != mark_of_passwords(s, l->who.name))
         refuse_login(l, 401, "the user's password was changed or deleted: log in again");
     if (l->status)
         l->changed(l->arg);
@@ -159,6 +160,9 @@ static void identify(struct rw_http_login *l, enum rw_http_guard guard,
         l->who.name = rw_http_access_of(policy, guard)->user;
     } else if (!identifies) {
         return;
+    } else if (is_guarded && !l->http->serving) {
+        /* Users and ACLs may be missing or stale, and shippers drop their batch after 401. */
+        refuse_login(l, 503, RW_HTTP_NOT_SERVING);
     } else if (r->authorization[0]) {
         check_header(l, r->authorization);
     } else if (sock && sock->user) {

@@ -106,6 +106,7 @@ static char *place_of(struct rw_http_parser *p, size_t *ret_cap)
                 {"vl-extra-fields", r->vl_extra_fields, sizeof(r->vl_extra_fields)},
                 {"vl-time-field", r->vl_time_field, sizeof(r->vl_time_field)},
                 {"vl-decolorize-fields", r->vl_decolorize_fields, sizeof(r->vl_decolorize_fields)},
+                {"vl-msg-field", r->vl_msg_field, sizeof(r->vl_msg_field)},
                 {"vl-debug", r->vl_debug, sizeof(r->vl_debug)},
                 {"x-rollway-topic", r->topic, sizeof(r->topic)},
                 {"x-loki-response-encoding-flags", r->loki_flags, sizeof(r->loki_flags)}};

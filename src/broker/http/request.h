@@ -55,5 +55,5 @@ struct rw_http_request {
     char account_id[32], project_id[32];
     /* VL-Ignore-Fields and the other headers that stand for parameters of VictoriaLogs. */
     char vl_ignore_fields[1024], vl_stream_fields[512], vl_extra_fields[512], vl_time_field[128];
-    char vl_decolorize_fields[256], vl_debug[8];
+    char vl_msg_field[512], vl_decolorize_fields[256], vl_debug[8];
 };

@@ -11,8 +11,8 @@
 /* JSON may spell a byte of a schema as six. */
 enum { FILE_BYTES_MAX = 1 << 20, SCHEMA_BODY_BYTES_MAX = 8 << 20 };
 
-static const struct rw_http_route *find_in(const struct rw_http_route *table,
-                                           struct rw_http_conn *c)
+const struct rw_http_route *rw_http_find_route(const struct rw_http_route *table,
+                                               struct rw_http_conn *c)
 {
     for (; table->path; table++)
         if (rw_http_path_fits(c->parse.req.path, table->path, &c->wildcard))
@@ -23,9 +23,9 @@ static const struct rw_http_route *find_in(const struct rw_http_route *table,
 static const struct rw_http_route *find_route(struct rw_http_conn *c)
 {
     const struct rw_http_route *const *tables = c->http->args.broker->service->routes;
-    const struct rw_http_route *route = find_in(rw_http_monitoring_routes, c);
+    const struct rw_http_route *route = rw_http_find_route(rw_http_monitoring_routes, c);
     while (!route && tables && *tables)
-        route = find_in(*tables++, c);
+        route = rw_http_find_route(*tables++, c);
     return route;
 }
 
@@ -93,7 +93,7 @@ static struct rw_http_refusal check_guard(const struct rw_http_conn *c)
     if (c->login->status || c->route->guard == RW_HTTP_METRICS)
         return (struct rw_http_refusal){c->login->status, c->login->why};
     if (!h->serving)
-        return (struct rw_http_refusal){503, "the broker is starting or stopping"};
+        return (struct rw_http_refusal){503, RW_HTTP_NOT_SERVING};
     if (!has_room(h, c->route->guard, 1))
         return (struct rw_http_refusal){429, TOO_MANY};
     return (struct rw_http_refusal){0};
@@ -167,9 +167,13 @@ static bool admit_user(struct rw_http_call *call, enum rw_http_guard guard)
     const struct rw_principal *who = &call->principal;
     if (guard == RW_HTTP_METRICS &&
         !rw_may_ask(s, who, &rw_needs[RW_API_DESCRIBE_LOG_DIRS], RW_ON_CLUSTER, RW_CLUSTER_NAME)) {
-        rw_http_fail(call, 403,
-                     "user %.100s may not describe the cluster; see also rollway.http.metrics.open",
-                     rw_principal_name(who));
+        if (!rw_access_image(s))
+            rw_http_fail(call, 503, RW_HTTP_NOT_SERVING);
+        else
+            rw_http_fail(
+                call, 403,
+                "user %.100s may not describe the cluster; see also rollway.http.metrics.open",
+                rw_principal_name(who));
         return false;
     }
     const struct rw_limit time = rw_quota_of(s, who, RW_STR_NULL, RW_QUOTA_TIME);

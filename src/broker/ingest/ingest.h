@@ -6,6 +6,10 @@
 extern const struct rw_http_route rw_ingest_routes[];
 extern const struct rw_http_route rw_elasticsearch_routes[];
 
+/* For a running call of rw_ingest_routes that nobody waits for: it retries only for a few seconds.
+ */
+void rw_ingest_hurry(struct rw_http_call *call);
+
 void rw_elasticsearch_version(struct rw_http_call *call);
 
 /* Elastic's client libraries refuse every answer without it. */

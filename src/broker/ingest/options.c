@@ -56,7 +56,8 @@ static const char *what_is_not_done(struct rw_http_call *call)
                                   : NULL;
 }
 
-bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options *ret_options)
+bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options *ret_options,
+                            struct rw_str *ret_message_fields)
 {
     const struct rw_http_request *r = call->req;
     const struct rw_str format = rw_http_param(call, "_time_format");
@@ -68,6 +69,7 @@ bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options 
                                   .time_zone = rw_http_param(call, "_time_zone"),
                                   .zone_files = rw_search_zone_files(call->shard->env)};
     o.time_field = read_list(call, "_time_field", r->vl_time_field, &problem);
+    *ret_message_fields = read_list(call, "_msg_field", r->vl_msg_field, &problem);
     o.label_fields = read_list(call, "_stream_fields", r->vl_stream_fields, &problem);
     o.extra_labels = read_list(call, "extra_fields", r->vl_extra_fields, &problem);
     o.ignored_fields = read_list(call, "ignore_fields", r->vl_ignore_fields, &problem);

@@ -1,13 +1,17 @@
 /*
- * Ingestion over HTTP. The routes of Loki, OTLP and Elasticsearch answer as their protocols say.
- * Those for lines have no protocol, and use the statuses on which shippers agree: all repeat a
- * request after 503, and none after 422. They differ on 429 and 400 (docs/logs/shippers.md).
+ * Ingestion over HTTP and gRPC. The routes of Loki, OTLP and Elasticsearch answer as their
+ * protocols say. Those for lines have no protocol, and use the statuses on which shippers agree:
+ * all repeat a request after 503, and none after 422. They differ on 429 and 400
+ * (docs/logs/shippers.md).
  */
 #include <inttypes.h>
 #include "base/assert.h"
+#include "base/crc32c.h"
 #include "base/mem.h"
 #include "config/memory.h"
+#include "broker/http/subrequest.h"
 #include "broker/http/unpacked.h"
+#include "broker/http/warnings.h"
 #include "broker/ingest/cut_lines.h"
 #include "broker/ingest/ingest.h"
 #include "broker/ingest/options.h"
@@ -15,6 +19,7 @@
 #include "broker/metrics/metrics.h"
 #include "ingest/encodings.h"
 #include "ingest/formats.h"
+#include "line/message_field.h"
 
 #define PROTOBUF      "application/x-protobuf"
 #define EXPANSION_MAX 8 /* records with their labels, in units of the largest body */
@@ -26,6 +31,7 @@ struct format {
     /* One of the two. */
     rw_ingest_decoder *decode;
     void (*decode_for_index)(struct rw_ingest *in, struct rw_str body, struct rw_str index);
+    bool is_protobuf;
     bool snappy;            /* whatever Content-Encoding says */
     const char *reply_type; /* NULL: the answer is 204 */
     bool creates;           /* the answer is 201 */
@@ -37,10 +43,11 @@ struct push {
     struct rw_http_call *call;
     struct format format;
     const char *encoding;
-    struct rw_str index;
+    struct rw_str index, message_fields;
+    uint32_t body_crc;
     size_t bytes_max;
     size_t unpacked; /* held until the answer, since the records made of it may be as large */
-    bool has_ample_memory, lacks_room;
+    bool has_ample_memory, lacks_room, is_binary;
 };
 
 /* Room is taken before it is filled. A body need not tell its size, so a guess grows until it fits.
@@ -93,6 +100,15 @@ static struct rw_str decompress(struct push *p, const char *encoding, struct rw_
     return rw_ingest_text(out);
 }
 
+static void push_message_fields(struct rw_ingest *in, struct rw_str names)
+{
+    struct rw_buf key = {0};
+    rw_buf_printf(&key, RW_LINE_MESSAGE_FIELD "%.*s", names.n, names.p);
+    rw_ingest_push_copy(in, rw_ingest_text(&key), RW_STR_LIT(""));
+    in->batches.failed |= key.failed;
+    rw_buf_deinit(&key);
+}
+
 /* On a worker. */
 static void decode_body(struct rw_ingest_write *w)
 {
@@ -102,7 +118,15 @@ static void decode_body(struct rw_ingest_write *w)
     body = decompress(p, p->encoding, body, &outer);
     if (p->format.snappy && !strcasestr(p->encoding, "snappy"))
         body = decompress(p, "snappy", body, &inner);
-    if (p->format.decode)
+    p->body_crc = rw_crc32c(0, p->call->body.p, p->call->body.n);
+    p->is_binary = !w->in.err.code && !p->format.is_protobuf &&
+                   rw_ingest_is_protobuf(p->call->req->content_type, body);
+    if (p->message_fields.n > 0)
+        push_message_fields(&w->in, p->message_fields);
+    if (p->is_binary)
+        rw_ingest_fail(&w->in, "the body is protobuf, and this route reads text: send OTLP to "
+                               "/v1/logs, and Loki's format to /loki/api/v1/push");
+    else if (p->format.decode)
         p->format.decode(&w->in, body);
     else
         p->format.decode_for_index(&w->in, body, p->index);
@@ -132,8 +156,12 @@ static void answer_push(struct rw_ingest_write *w)
     rw_free(w->options.cuts);
     if (!in->err.code && in->untimed)
         report_untimed(p->call, in);
-    if (p->lacks_room)
-        rw_http_fail(p->call, 429, "%s", in->err.text);
+    if (!in->err.code && in->accepted)
+        rw_http_warn_if_resent(p->call, w->topic, p->body_crc);
+    if (!in->err.code && in->rejected && p->format.reply_type)
+        rw_http_warn_rejected(p->call, NULL, 200, in->why_rejected);
+    if (p->lacks_room || p->is_binary)
+        rw_http_fail(p->call, p->lacks_room ? 429 : 415, "%s", in->err.text);
     else if (in->err.code)
         rw_http_fail(p->call, in->err.code == RW_E_TOO_BIG ? 413 : rw_http_status_of(in->err.code),
                      "%s", in->err.text);
@@ -160,6 +188,8 @@ static bool may_push(struct rw_http_call *call, struct rw_str topic)
         return false;
     }
     const struct rw_limit limit = rw_quota_of(s, &call->principal, RW_STR_NULL, RW_QUOTA_PRODUCE);
+    if (rw_http_subrequest_of(call)) /* it has waited for its quota instead */
+        return true;
     const int32_t wait_ms = rw_quota_try(s, limit, (double)call->body.n);
     if (wait_ms > 0)
         rw_http_fail_for_quota(call, wait_ms, "producer_byte_rate");
@@ -196,10 +226,12 @@ static void start_push(struct rw_http_call *call, struct format format)
     if (topic.n < 0)
         topic = rw_str(call->req->topic[0] ? call->req->topic : config->ingest_topic);
     struct rw_ingest_options options;
-    if (!rw_ingest_read_options(call, &options) || !may_push(call, topic))
+    struct rw_str message_fields;
+    if (!rw_ingest_read_options(call, &options, &message_fields) || !may_push(call, topic))
         return;
     options.bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max;
-    struct push *p = rw_alloc(sizeof(*p));
+    const struct rw_http_subrequest *sub = rw_http_subrequest_of(call);
+    struct push *p = call->state = rw_alloc(sizeof(*p));
     if (!p || (options.ignored_fields.n > 0 && !copy_cuts(call, topic, &options))) {
         rw_free(p);
         rw_http_fail(call, 503, "out of memory");
@@ -209,7 +241,8 @@ static void start_push(struct rw_http_call *call, struct format format)
                        .format = format,
                        .encoding = encoding,
                        .index = rw_http_wildcard(call),
-                       .bytes_max = (size_t)config->ingest_bytes_max};
+                       .message_fields = message_fields,
+                       .bytes_max = sub ? sub->body_max : (size_t)config->ingest_bytes_max};
     p->has_ample_memory =
         rw_config_memory_budget(call->shard->broker->config) >= AMPLE_BUDGET_BYTES;
     options.sender = rw_hash_str(rw_str(call->peer.text));
@@ -220,6 +253,11 @@ static void start_push(struct rw_http_call *call, struct format format)
                                         .decode = decode_body,
                                         .done = answer_push};
     rw_ingest_write_start(&p->write);
+}
+
+void rw_ingest_hurry(struct rw_http_call *call)
+{
+    rw_ingest_write_hurry(&((struct push *)call->state)->write);
 }
 
 /* Unless they are told otherwise, curl calls JSON a form, fetch() text, and others nothing. */
@@ -242,6 +280,7 @@ static void push_loki(struct rw_http_call *call)
         start_push(call, (struct format){.decode = rw_ingest_loki_json, .rejected_status = 400});
     else
         start_push(call, (struct format){.decode = rw_ingest_loki_protobuf,
+                                         .is_protobuf = true,
                                          .snappy = true,
                                          .rejected_status = 400});
 }
@@ -252,8 +291,9 @@ static void push_otlp(struct rw_http_call *call)
         start_push(call,
                    (struct format){.decode = rw_ingest_otlp_json, .reply_type = RW_HTTP_JSON});
     else
-        start_push(call,
-                   (struct format){.decode = rw_ingest_otlp_protobuf, .reply_type = PROTOBUF});
+        start_push(call, (struct format){.decode = rw_ingest_otlp_protobuf,
+                                         .is_protobuf = true,
+                                         .reply_type = PROTOBUF});
 }
 
 static void push_bulk(struct rw_http_call *call)

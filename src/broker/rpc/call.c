@@ -125,7 +125,7 @@ void rw_rpc_deny(struct rw_rpc_call *call, const char *why)
 
 void rw_rpc_no_memory(struct rw_rpc_call *call)
 {
-    rw_rpc_fail(call, RW_RPC_RESOURCE_EXHAUSTED, "the broker is out of memory");
+    rw_rpc_fail(call, rw_rpc_busy_status(call->method), "the broker is out of memory");
 }
 
 void rw_rpc_end_if_left(struct rw_rpc_call *call)
@@ -216,7 +216,7 @@ static void attend_to(struct rw_rpc_call *call)
     if (!call->has_ended)
         run_step(call);
     if (call->out.failed)
-        cut_off(call, RW_RPC_RESOURCE_EXHAUSTED, "the broker is out of memory");
+        cut_off(call, rw_rpc_busy_status(call->method), "the broker is out of memory");
     if (call->has_ended && !call->has_said_ending) {
         call->has_said_ending = true;
         rw_rpc_cancel_asks(call);
@@ -288,8 +288,11 @@ bool rw_rpc_has_room(struct rw_rpc_call *call)
 
 bool rw_rpc_check_memory(struct rw_rpc_call *call)
 {
-    if (call->hub->all->held / 2 > call->hub->all->memory_bytes && call->held > SMALL_BYTES)
-        rw_rpc_fail(call, RW_RPC_RESOURCE_EXHAUSTED,
+    /* A batch of logs may exceed the bound by itself, and must still get its turn. */
+    const size_t exempt = call->method->guard == RW_HTTP_INGEST ? call->held : 0;
+    if ((call->hub->all->held - exempt) / 2 > call->hub->all->memory_bytes &&
+        call->held > SMALL_BYTES)
+        rw_rpc_fail(call, rw_rpc_busy_status(call->method),
                     "too many large messages are in the broker's memory; try again");
     return !call->has_ended;
 }
@@ -313,7 +316,7 @@ static void end_stalled_calls(struct rw_timer *t)
         if (!is_stalled(call))
             continue;
         left -= call->held;
-        cut_off(call, RW_RPC_RESOURCE_EXHAUSTED,
+        cut_off(call, rw_rpc_busy_status(call->method),
                 "the broker's memory for calls is short, and this client neither reads nor sends");
     }
     if (hub->held > 0)

@@ -36,6 +36,7 @@ struct rw_rpc_hub {
 struct rw_rpc {
     const struct rw_rpc_method *methods;
     size_t message_bytes_max;
+    size_t ingest_bytes_max; /* raises that limit for logs; set by the service */
     /* Above this, no records are fetched and calls that stand still are ended. At twice as much,
      * input is refused. */
     size_t memory_bytes;
@@ -66,7 +67,13 @@ void rw_rpc_free(struct rw_rpc *all);
 /* It runs at the end of the turn, after the calls. To take it back, remove its link. */
 void rw_rpc_flush_later(struct rw_rpc_hub *hub, struct rw_rpc_flush *f);
 
-/* Returns NULL with words for RESOURCE_EXHAUSTED. timeout_us 0: the client has named none. */
+/* For a shortage that will pass. OTLP exporters drop their batch after RESOURCE_EXHAUSTED. */
+static inline enum rw_rpc_status rw_rpc_busy_status(const struct rw_rpc_method *method)
+{
+    return method->guard == RW_HTTP_INGEST ? RW_RPC_UNAVAILABLE : RW_RPC_RESOURCE_EXHAUSTED;
+}
+
+/* Returns NULL with words for that status. timeout_us 0: the client has named none. */
 struct rw_rpc_call *rw_rpc_open(struct rw_rpc_hub *hub, const struct rw_rpc_method *method,
                                 const struct rw_rpc_caller *caller, int64_t timeout_us,
                                 const char **ret_why);

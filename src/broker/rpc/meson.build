@@ -71,5 +71,6 @@ rpc_sources = files(
   '../grpc/json.c',
   '../grpc/json_route.c',
   '../grpc/framing.c',
+  '../grpc/export.c',
   '../grpc/session.c',
   '../grpc/socket.c')

@@ -16,16 +16,24 @@ enum {
 
 /* ---- in ---- */
 
+static bool has_ingest_limit(const struct rw_rpc_call *call)
+{
+    const struct rw_rpc *all = call->hub->all;
+    return call->method->guard == RW_HTTP_INGEST && all->ingest_bytes_max >= all->message_bytes_max;
+}
+
 size_t rw_rpc_message_bytes_max(const struct rw_rpc_call *call)
 {
-    return call->hub->all->message_bytes_max;
+    return has_ingest_limit(call) ? call->hub->all->ingest_bytes_max
+                                  : call->hub->all->message_bytes_max;
 }
 
 void rw_rpc_fail_too_large(struct rw_rpc_call *call)
 {
-    rw_rpc_fail(call, RW_RPC_RESOURCE_EXHAUSTED,
-                "the message is larger than %zu bytes (rollway.http.rpc.message.max.bytes)",
-                rw_rpc_message_bytes_max(call));
+    rw_rpc_fail(call, RW_RPC_RESOURCE_EXHAUSTED, "the message is larger than %zu bytes (%s)",
+                rw_rpc_message_bytes_max(call),
+                has_ingest_limit(call) ? "rollway.ingest.request.max.bytes"
+                                       : "rollway.http.rpc.message.max.bytes");
 }
 
 void rw_rpc_note_partial(struct rw_rpc_call *call, bool is_partial)

@@ -1,91 +1,91 @@
-/* OpenTelemetry's logs: the same decoder and the same write as for POST /v1/logs. */
-#include "broker/ingest/write.h"
-#include "broker/rpc/methods.h"
-#include "ingest/formats.h"
-#include "search/zones.h"
+/* OpenTelemetry's logs over HTTP/2, with or without gRPC, go to the handler of POST /v1/logs. */
+#include "broker/rpc/otlp.h"
 
-enum { EXPANSION_MAX = 8 /* records with their labels, in units of the largest body */ };
+#include "broker/http/subrequest.h"
+#include "broker/ingest/ingest.h"
+#include "broker/rpc/door.h"
 
-struct export
-{
-    struct rw_ingest_write write;
+struct forwarding {
+    struct rw_http_subrequest sub;
     struct rw_rpc_call *call;
+    struct rw_rpc_export *request;
 };
 
-/* On a worker. */
-static void decode_logs(struct rw_ingest_write *w)
+static enum rw_rpc_status status_of(const struct rw_rpc_call *call, int http)
 {
-    const struct rw_buf *body = &RW_CONTAINER(w, struct export, write)->call->first->bytes;
-    rw_ingest_otlp_protobuf(
-        &w->in, (struct rw_str){body->n ? (const char *)body->p : "", (int32_t)body->n});
+    switch (http) {
+    case 400:
+        return RW_RPC_INVALID_ARGUMENT;
+    case 403:
+        return rw_rpc_refusal(call);
+    case 413:
+        return RW_RPC_RESOURCE_EXHAUSTED;
+    case 415:
+        return RW_RPC_UNIMPLEMENTED;
+    default:
+        return RW_RPC_UNAVAILABLE;
+    }
 }
 
-static void answer_export(struct rw_rpc_call *call)
+static void answer_export(struct rw_http_subrequest *sub, int status, const char *type,
+                          struct rw_slice body)
 {
-    const struct export *e = call->state;
-    const struct rw_ingest *in = &e->write.in;
-    if (call->away)
-        return;
-    if (in->err.code)
-        rw_rpc_fail_err(call, &in->err);
+    const struct forwarding *f = RW_CONTAINER(sub, struct forwarding, sub);
+    struct rw_rpc_call *call = f->call;
+    call->away--;
+    f->request->reply_type = type;
+    if (status >= 400)
+        rw_rpc_fail(call, status_of(call, status), "%.*s", (int)body.n, (const char *)body.p);
     const size_t begun = rw_rpc_begin(call);
-    rw_buf_add(&call->out, in->reply.p, in->reply.n);
+    rw_buf_add(&call->out, body.p, body.n);
     rw_rpc_send(call, begun);
     rw_rpc_end(call);
 }
 
-static void logs_written(struct rw_ingest_write *w)
-{
-    struct rw_rpc_call *call = RW_CONTAINER(w, struct export, write)->call;
-    call->away--;
-    rw_rpc_wake(call);
-}
-
 static void hurry_export(struct rw_rpc_call *call)
 {
-    rw_ingest_write_hurry(&((struct export *)call->state)->write);
-}
-
-static void release_export(struct rw_rpc_call *call)
-{
-    rw_ingest_write_deinit(&((struct export *)call->state)->write);
+    const struct forwarding *f = call->state;
+    if (f->sub.call)
+        rw_ingest_hurry(f->sub.call);
 }
 
 static void begin_export(struct rw_rpc_call *call)
 {
-    const struct rw_broker_config *config = rw_config_broker(call->shard->broker->config);
-    const char *topic = *call->caller.topic ? call->caller.topic : config->ingest_topic;
+    struct rw_rpc_export *e = call->state;
+    const struct rw_buf *body = &call->first->bytes;
     if (!rw_rpc_is_within_quota(call, RW_QUOTA_PRODUCE))
         return;
-    struct export *e = rw_rpc_array(call, 1, sizeof(*e));
-    if (strchr(call->caller.tenant, '|'))
-        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
-                    "X-Scope-OrgID names several tenants; lines belong to one");
-    if (!rw_rpc_must(call, RW_API_PRODUCE, RW_ON_TOPIC, topic) ||
-        (!rw_meta_topic(rw_rpc_meta(call), rw_str(topic)) && !rw_rpc_must_create(call, topic)))
+    struct forwarding *f = rw_rpc_array(call, 1, sizeof(*f));
+    const char *head = e->encoding ? rw_arena_printf(&call->arena, "%scontent-encoding: %s\r\n\r\n",
+                                                     e->head, e->encoding)
+                                   : rw_arena_printf(&call->arena, "%s\r\n", e->head);
+    if (!f || !head) {
+        rw_rpc_no_memory(call);
         return;
-    e->call = call;
-    rw_rpc_charge(call, RW_QUOTA_PRODUCE, call->first->bytes.n);
-    e->write = (struct rw_ingest_write){
+    }
+    rw_rpc_charge(call, RW_QUOTA_PRODUCE, body->n);
+    f->call = call;
+    f->request = e;
+    f->sub = (struct rw_http_subrequest){
+        .server = e->server,
         .shard = call->shard,
-        .topic = rw_str(topic),
-        .by = call->caller.who,
-        .options = {.sender = rw_hash_str(rw_str(call->caller.peer.text)),
-                    .arrival_ns = rw_shard_wall_ms(call->shard) * 1000000,
-                    .tenant = rw_str(call->caller.tenant),
-                    .zone_files = rw_search_zone_files(call->shard->env),
-                    .bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max},
-        .decode = decode_logs,
-        .done = logs_written};
-    call->state = e;
+        .peer = call->caller.peer,
+        .principal = call->caller.who,
+        .head = rw_str(head),
+        .body = rw_slice(body->n ? body->p : (const uint8_t *)"", body->n),
+        .body_max = rw_rpc_message_bytes_max(call),
+        .done = answer_export};
+    call->state = f;
     call->ending = hurry_export;
-    call->release = release_export;
     call->away++;
-    rw_ingest_write_start(&e->write);
-    rw_rpc_repeat(call, answer_export);
+    rw_rpc_then(call, NULL);
+    rw_http_subrequest_start(&f->sub, rw_ingest_routes);
 }
 
 void rw_rpc_export_logs(struct rw_rpc_call *call)
 {
     rw_rpc_repeat(call, begin_export);
 }
+
+const struct rw_rpc_method rw_rpc_otlp_http = {"/v1/logs", .begin = rw_rpc_export_logs,
+                                               RW_HTTP_INGEST};
