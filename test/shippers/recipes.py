@@ -1,0 +1,127 @@
+"""The manual's recipes with TLS, a password, a backlog and a rolling restart of three nodes:
+recipes.py ROLLWAY. It needs `collector` and `fluent-bit` on PATH. Run by script/shippers --all."""
+
+import base64
+import collections
+import datetime
+import json
+import os
+import re
+import ssl
+import threading
+import time
+import urllib.request
+
+from kit import TOP, main, options, same, scenario, security, until, write_file
+from kit.cluster import SPREAD, Cluster
+from kit.needs import need
+from kit.process import here, spawn, text_of
+
+BACKLOG = 30000
+USER, PASSWORD = "node", "node-secret"  # of SCRAM, so it is unknown until the metadata is loaded
+BASIC = base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
+FORMS = {
+    "cart": '{{"time":"{time}","level":"{level}","service":"cart","msg":"{text}"}}',
+    "pay": 'time={time} level={level} service=pay msg="{text}"',
+    "cron": "{time} web1 cron[7]: {level}: {text}",
+    "logs": "{time} [{level}] {text}",  # without a service, the topic stands for it
+}
+
+
+class Application:
+    """Writes a file for each service. `expected` has the time, level and service of each line."""
+
+    def __init__(self):
+        self.expected, self.start_s = [], int(time.time()) - 2 * BACKLOG
+        os.mkdir(here("app"))
+
+    def write(self, n, padding=0):
+        for service, form in FORMS.items():
+            with open(here(f"app/{service}.log"), "a") as file:
+                for _ in range(n // len(FORMS)):
+                    i = len(self.expected)
+                    level = ("info", "error", "fatal")[i % 3]
+                    at = datetime.datetime.fromtimestamp(self.start_s + i, datetime.UTC)
+                    text = f"line#{i} " + "x" * padding
+                    file.write(form.format(time=at.isoformat(), level=level, text=text) + "\n")
+                    self.expected.append((i, at, level, service))
+
+
+def recipe(first_words, node):
+    """The block of the manual that begins so."""
+    blocks = re.findall(r"```\w+\n(.*?)```", text_of(TOP + "/docs/logs/shippers.md"), re.S)
+    [text] = [block for block in blocks if block.startswith(first_words)]
+    values = {"HOST": "localhost", "9644": node.http, "USER": USER, "PASSWORD": PASSWORD,
+              "BASE64": BASIC, "/etc/rollway/ca.crt": security.authority().crt,
+              "/var/log/app": here("app"), "/var/lib/fluent-bit": here()}
+    return re.sub("|".join(values), lambda found: str(values[found[0]]), text)
+
+
+def fluent_bit(node, output):
+    config = recipe("[INPUT]", node) + recipe("[OUTPUT]\n    Name " + output, node)
+    return ["fluent-bit", "-c", write_file(here("config"), config)]
+
+
+def collector(node, exporter, codec):
+    config = recipe("receivers:", node).replace("otlp_http", exporter).replace("gzip", codec)
+    return ["collector", "--config", write_file(here("config"), config)]
+
+
+def search(node, query):
+    url = f"https://localhost:{node.http}/api/v1/search?topic=logs&limit=1000000&query="
+    request = urllib.request.Request(url + urllib.parse.quote(query),
+                                     headers={"Authorization": "Basic " + BASIC})
+    context = ssl.create_default_context(cafile=security.authority().crt)
+    with urllib.request.urlopen(request, context=context) as response:
+        return [row for row in map(json.loads, response) if row["type"] not in ("heartbeat", "end")]
+
+
+@scenario("Fluent Bit: http", fluent_bit, 20, "http")
+@scenario("Fluent Bit: es", fluent_bit, 20, "es")
+@scenario("Collector: OTLP/HTTP", collector, 1100, "otlp_http", "gzip")
+@scenario("Collector: gRPC with zstd", collector, 1100, "otlp_grpc", "zstd")
+@scenario("Collector: gRPC with snappy", collector, 1100, "otlp_grpc", "snappy")
+@scenario("Collector: gRPC without compression", collector, 1100, "otlp_grpc", "none")
+def _(shipper, padding, *settings):
+    need(shipper.__name__.replace("_", "-"))
+    options.secured = True
+    c = Cluster(voters=3, rollway_http_ingest="on", rollway_http_search="on",
+                rollway_http_ssl="true", sasl_enabled_mechanisms="SCRAM-SHA-512")
+    c.create("logs", SPREAD, rollway_search="on")
+    app, restarted = Application(), threading.Event()
+    app.write(BACKLOG, padding)
+    os.mkdir(here("shipper"))
+    spawn(shipper(c[1], *settings), here("shipper/log"))
+
+    def count():
+        return sum(c.end("logs", i) for i in range(len(SPREAD)))
+
+    def keep_writing():
+        while not restarted.wait(0.05):
+            app.write(8)
+
+    until(count, "no line is stored")
+    writer = threading.Thread(target=keep_writing, daemon=True)
+    writer.start()
+    for node in c.brokers * 2:
+        before = count()
+        node.stop()
+        node.start()
+        c.formed()
+        c.settled("logs")
+        until(lambda: count() > before, "the shipper does not resume")
+    restarted.set()
+    writer.join()
+    until(lambda: count() >= len(app.expected), lambda: f"{count()} of {len(app.expected)} lines")
+    rows = [r["fields"] for r in search(c[1], "* | fields _line, _time, level, service_name")]
+    stored = collections.Counter(
+        (int(re.search(r"line#(\d+)", r["_line"])[1]), datetime.datetime.fromisoformat(r["_time"]),
+         r["level"], r["service_name"])
+        for r in rows)
+    expected = collections.Counter(app.expected)
+    missing, surplus = sorted(expected - stored), sorted(stored - expected)
+    same((0, 0), (len(missing), len(surplus)), f"missing {missing[:3]}, surplus {surplus[:3]}")
+    print(f"# {len(rows)} lines")
+
+
+main()
