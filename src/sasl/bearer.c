@@ -3,6 +3,7 @@
 
 #include <strings.h>
 #include "base/text.h"
+#include "base/trim.h"
 #include "sasl/mechanism.h"
 
 const char *rw_bearer_read(struct rw_str message, struct rw_str *ret_token,
@@ -30,7 +31,19 @@ const char *rw_bearer_read(struct rw_str message, struct rw_str *ret_token,
     return malformed;
 }
 
-void rw_bearer_write(const char *token, struct rw_buf *out)
+void rw_bearer_write(const char *token, const struct rw_jaas *jaas, const char *extensions,
+                     struct rw_buf *out)
 {
-    rw_buf_printf(out, "n,,\1auth=Bearer %s\1\1", token);
+    rw_buf_printf(out, "n,,\1auth=Bearer %s\1", token);
+    for (; jaas; jaas = jaas->next) {
+        struct rw_str name = rw_str(jaas->name);
+        if (rw_text_skip(&name, "extension_"))
+            rw_buf_printf(out, "%s=%s\1", name.p, jaas->value);
+    }
+    for (struct rw_str rest = rw_str(extensions); rest.n > 0;) {
+        const struct rw_str pair = rw_trim(rw_text_cut(&rest, ','), " ");
+        if (pair.n > 0)
+            rw_buf_printf(out, "%.*s\1", pair.n, pair.p);
+    }
+    rw_buf_printf(out, "\1");
 }

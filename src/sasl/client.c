@@ -21,6 +21,7 @@ static int read_for_tokens(const struct rw_jaas *jaas, const struct rw_settings 
             either(jaas, m, "clientSecret", s, "sasl.oauthbearer.client.credentials.client.secret"),
         .scope = either(jaas, m, "scope", s, "sasl.oauthbearer.scope"),
         .token_url = rw_setting(s, "sasl.oauthbearer.token.endpoint.url"),
+        .extensions = rw_setting(s, "sasl.oauthbearer.extensions"),
         .jaas = jaas};
     if (!login.token_url)
         return rw_err_set(ret_err, RW_E_INVAL,
@@ -74,7 +75,7 @@ int rw_sasl_client_step(struct rw_sasl_client *c, struct rw_slice answer, struct
     } else if (l->mechanism != RW_SASL_OAUTHBEARER) {
         why = step_scram(c, (struct rw_str){(const char *)answer.p, (int32_t)answer.n}, out);
     } else if (c->step == 0) {
-        rw_bearer_write(rw_buf_cstr(&c->token), out);
+        rw_bearer_write(rw_buf_cstr(&c->token), l->jaas, l->extensions, out);
     } else if (answer.n > 0) {
         why = "the broker does not take the token; its log says why";
     }

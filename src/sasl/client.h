@@ -9,7 +9,7 @@
 struct rw_sasl_login {
     int mechanism;
     const char *user, *password; /* OAUTHBEARER: the client's id and secret at the endpoint */
-    const char *token_url, *scope;
+    const char *token_url, *scope, *extensions;
     const struct rw_jaas *jaas; /* its ssl.* options say whom to trust at that URL */
 };
 
