@@ -218,6 +218,12 @@ static int hint_bootstrap(int rc, struct rw_client_err *err)
     return rc;
 }
 
+/* Such a failure proves that a broker is up, so another one that is down must not hide it. */
+static bool is_rejection(int rc)
+{
+    return rc == RW_E_AUTH || rc == RW_E_CLOSED || rc == RW_E_CORRUPT;
+}
+
 static int bootstrap(struct rw_cluster *c, struct rw_client_err *err)
 {
     const char *at = c->options.brokers;
@@ -227,15 +233,19 @@ static int bootstrap(struct rw_cluster *c, struct rw_client_err *err)
     while (*at) {
         char host[256];
         uint16_t port;
+        struct rw_client_err why = {0};
         rc = rw_cluster_next_address(&at, host, &port, err);
         if (rc != RW_OK)
             return rc;
         rc = rw_conn_open(c->env, c->dialer, host, port, c->options.client_id,
                           within_deadline(c, c->options.connect_timeout_us), &c->bootstrap,
-                          first ? NULL : err);
+                          first ? &why : err);
         if (rc == RW_OK || rc == RW_E_CANCELED)
             return rc;
-        first = first ? first : rc;
+        const bool says_more = first && is_rejection(rc) && !is_rejection(first);
+        if (says_more && err)
+            *err = why;
+        first = !first || says_more ? rc : first;
     }
     return hint_bootstrap(first, err);
 }
