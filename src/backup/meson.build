@@ -32,5 +32,7 @@ backup_lib = static_library('rw_backup',
   'mirror/schemas.c', 'mirror/followed.c', 'mirror/positions.c', 'mirror/report.c',
   'mirror/lane.c', 'mirror/lane_resume.c',
   'mirror/transcript.c', 'mirror/reader.c', 'mirror/promote.c',
+  'mirror/starts.c', 'mirror/risks.c', 'mirror/marks.c', 'mirror/name_list.c',
+  'mirror/preflight.c',
   include_directories: inc, dependencies: backup_deps)
 backup = declare_dependency(link_with: backup_lib, include_directories: inc, dependencies: backup_deps)

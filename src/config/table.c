@@ -883,6 +883,15 @@ static const struct rw_config_key table[] = {
      .needs = RW_RIGHT_ALTER_CLUSTER,
      .doc = "Set while the topic is mirrored with all others of its source, which rollway cluster "
             "promote then demands too."},
+    {"rollway.restore.exclude", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .needs = RW_RIGHT_ALTER_CLUSTER,
+     .doc = "Set while the topic is mirrored: the mirror's --exclude patterns, which rollway "
+            "cluster promote applies too."},
+    {"rollway.restore.gap", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .doc = "Set while the topic is mirrored: the latest offsets that the source deleted before "
+            "they were copied."},
     {"rollway.restore.current.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0",
      .doc = "Set by rollway cluster mirror: a time up to which it has the source's tombstones."},

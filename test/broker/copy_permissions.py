@@ -3,7 +3,7 @@
 
 import pathlib
 
-from kit import Broker, errors, main, same, scenario, until
+from kit import Broker, errors, free_port, main, same, scenario, until
 from kit.group_requests import commit
 from kit.logins import PLAIN_MODULE
 from kit.mirror import Mirror
@@ -68,6 +68,31 @@ def _():
             assert all(part in output for part in words.split("|")), (user, output)
     assert HIDDEN in messages(new, "cluster", "promote", "--from-config", "topics", "--yes",
                               "--idle", "0")
+
+
+@scenario("a dry run of the mirror names the permissions that it lacks in either cluster")
+def _():
+    old, _ = mirrored_pair(["ann"])
+    new = Secured(users=["ann"])
+    old.coordinator("g")
+    until(lambda: not errors(old.ask("OffsetCommit", 8, **commit("g", "t", {0: 1}))), "no commit")
+    words = ("-b", new.address, "--command-config", "ann", "cluster", "mirror", "--dry",
+             "--from", f"127.0.0.1:{free_port()},{old.address}", "--from-config", "ann")
+    for b in old, new:
+        b.allow("allow ann describe-configs cluster", "allow ann describe-configs topic *",
+                *(f"allow ann describe {what}" for what in ("cluster", "topic *", "group *")))
+    output = messages(new, *words, status=7)
+    for needed in ("Read on t at the source", "Write on t", "Delete on t", "AlterConfigs on t",
+                   "Read on g", "ClusterAction"):
+        assert needed in output, output
+    for b in old, new:
+        b.allow(*(f"allow ann all {what}" for what in ("cluster", "topic *", "group *")))
+    messages(new, *words)
+    assert "t" not in new.topics()
+    same([], new.ask("ListGroups", 2)["groups"])
+    # A broker that is down does not hide that another one rejects the password.
+    pathlib.Path("wrong").write_text(pathlib.Path("ann").read_text().replace("-secret", ""))
+    messages(new, *words[:-1], "wrong", status=4)
 
 
 @scenario("a restore names a partition that the backup could not read")

@@ -6,12 +6,17 @@ import pathlib
 import random
 import re
 import shutil
+import signal
+import time
+import types
 
-from kit import Broker, errors, main, numbered, same, scenario, until, values
+from kit import Broker, errors, free_port, here, main, numbered, same, scenario, text_of, until, values
 from kit.bucket import Bucket
 from kit.group_requests import commit, enter
 from kit.logins import PLAIN_MODULE
 from kit.mirror import Mirror, abort_a_record
+from kit.process import options, spawn
+from kit.relay import Relay
 from kit.schemas import answered, record, register
 from kit.secured import Secured
 from kit.txn_requests import Producer
@@ -36,14 +41,20 @@ def promote(b, *words, status=0):
     return b.rollway("cluster", "promote", "--yes", "--idle", "0", *words, status=status)
 
 
+def warnings_of_promotion(b, *words, status=0):
+    done = b.try_rollway("cluster", "promote", "--yes", "--idle", "0", *words)
+    same(status, done.returncode, done.stderr)
+    return done.stderr
+
+
 def shown(b, topic="t"):
     text = b.rollway("consume", topic, "-o", "start", "-e", "--read-committed", "-f", "json")
     return sorted(text.splitlines())
 
 
-def set_position(b, offset, group="g"):
+def set_position(b, offset, group="g", topic="t"):
     b.coordinator(group)
-    until(lambda: not errors(b.ask("OffsetCommit", 8, **commit(group, "t", {0: offset}))),
+    until(lambda: not errors(b.ask("OffsetCommit", 8, **commit(group, topic, {0: offset}))),
           "the position is refused")
 
 
@@ -57,6 +68,13 @@ def has_made_a_round(mirror):
         mirror.source.create(name)
         mirror.source.write(name, ["x"])
         mirror.reaches(name, 1)
+
+
+def other_offsets_follow(mirror):
+    mirror.source.create("healthy")
+    mirror.source.write("healthy", ["x"])
+    set_position(mirror.source, 1, topic="healthy")
+    mirror.until(lambda: mirror.target.committed("g", "healthy", [0])[0] == 1, "the group waits")
 
 
 @scenario("records, topics, partitions, starts, settings and positions follow, until promote")
@@ -169,9 +187,12 @@ def _():
 def _():
     old, new = two_brokers()
     mirror = caught_up(old, new)
+    set_position(old, 3)
+    mirror.until(lambda: position(new) == 3, "the committed offset does not follow")
     old.kill()
     mirror.until(lambda: mirror.metric("lag_seconds") > 2, "it shows no lag")
-    assert "may be missing" in promote(new, "--wait", "1s", status=7)
+    output = promote(new, "--wait", "1s", status=7)
+    assert "may be missing" in output and "group g is at risk" in output, output
     mirror.ends()
     same(5, new.write("t", ["new"]))
 
@@ -189,7 +210,7 @@ def _():
     old.delete_records("t", 0, 4)
     set_position(old, 4)
     mirror.says("made anew")
-    has_made_a_round(mirror)
+    other_offsets_follow(mirror)
     same((numbered("a", 5), -1), (values(new.read("t")), position(new)))
     new.delete("t")
     mirror.reaches("t", 9)
@@ -201,8 +222,8 @@ def is_stopped(mirror, why):
     before = mirror.target.read("t")
     mirror.start()
     mirror.says(why)
-    has_made_a_round(mirror)
-    same(1, mirror.metric("stopped_partitions"))
+    other_offsets_follow(mirror)
+    mirror.until(lambda: mirror.metric("stopped_partitions") == 1, "it is not counted")
     promote(mirror.target, "--wait", "1s", status=1)
     same(before, mirror.target.read("t"))
     mirror.stop()
@@ -222,17 +243,98 @@ def _():
     shutil.move("snapshot", old.data)
     old.start()
     old.write("t", numbered("other", 3))
+    set_position(old, 7)
     is_stopped(mirror, "truncated")
+    same(-1, position(new))
 
 
-@scenario("retention that has overtaken the mirror stops the partition")
+@scenario("retention that overtakes the mirror leaves a gap, which mirror and promote report")
 def _():
     old, new = two_brokers()
     mirror = caught_up(old, new)
+    for start, end, gap in (7, 10, "5 to 6"), (15, 15, "10 to 14"):
+        mirror.stop()
+        old.write("t", numbered("b", 5))
+        old.delete_records("t", 0, start)
+        mirror.start()
+        mirror.reaches("t", end)
+        mirror.says(gap)
+    mirror.until(lambda: mirror.metric("skipped_offsets_total") == 5, "the gap is not counted")
     mirror.stop()
-    old.write("t", numbered("b", 5))
-    old.delete_records("t", 0, 7)
-    is_stopped(mirror, "overtaken")
+    assert "t has a gap" in warnings_of_promotion(new)
+    same((15, 15), (new.start_of("t"), new.write("t", ["new"])))
+
+
+@scenario("a start offset waits for held-back offsets, and --force takes the source's last ones")
+def _():
+    old, new = two_brokers()
+    old.create("out")
+    set_position(old, 2)
+    set_position(old, 0, "abandoned")
+    mirror = caught_up(old, new)
+    mirror.until(lambda: position(new) == 2, "the committed offset does not follow")
+    old.coordinator("slow", transactions=True)
+    with old.client() as client:
+        slow = Producer(client, "slow")
+        same("NONE", slow.init())
+        slow.write("out", 0, b"open")
+        set_position(old, 4)
+        same(["NONE"] * 2, [slow.add_offsets("g"), slow.commit_offset("g", "t", 5)])
+    old.delete_records("t", 0, 4)
+    mirror.until(lambda: new.start_of("t") > 0, "the start offset does not follow")
+    same((2, 2), (new.start_of("t"), position(new)))
+    mirror.stop()
+    output = warnings_of_promotion(new, "--force", "--wait", "0", status=7)
+    assert "group g is at risk: if it writes to an incomplete topic, such as out" in output, output
+    same((4, 4), (new.start_of("t"), position(new)))
+
+
+@scenario("excluded topics, drills, settings and local commits are reported")
+def _():
+    old, new = Broker(*FEW, "unclean.leader.election.enable=true"), Broker(*FEW)
+    old.create("t", flush_messages=9, min_insync_replicas=2)
+    old.create("drill", unclean_leader_election_enable="true")
+    for topic in "test-1", "__amazon_msk_canary":
+        old.create(topic)
+    set_position(old, 0)
+    mirror = caught_up(old, new, "--exclude", "test-*", "--exclude", "other")
+    mirror.until(lambda: position(new) == 0, "the committed offset does not follow")
+    set_position(new, 3)
+    for words in ("test-1, which is excluded", "flush.messages=9 of t", "replicas=2 of t",
+                  "default unclean", "drill has unclean", "group g has another committed offset"):
+        mirror.says(words)
+    promote(new, "drill")
+    old.configure("t", max_message_bytes=78)  # closes the source
+    assert "drill was promoted earlier" in warnings_of_promotion(new)
+    mirror.ends()
+    same({"drill", "t"}, set(new.topics()) - {"__consumer_offsets"})
+    same("false", new.configs("t")["unclean.leader.election.enable"])
+    new.write("t", ["x" * 100])
+
+
+@scenario("a source is not lost while another of its addresses responds, or the copy grows")
+def _():
+    old, new = two_brokers()
+    with Relay(old.port, lambda frame: frame, free_port()) as relay:
+        down = f"127.0.0.1:{relay.port}"
+        mirror = Mirror(types.SimpleNamespace(bootstrap=down), new)
+        mirror.reaches("t", 5)
+        mirror.stop()
+    mirror.start()
+    mirror.reaches("t", old.write("t", ["after a restart"]) + 1)
+    same([0], [row["missing"] for row in json.loads(promote(new, "--dry", "--json"))])
+
+    output = here("promote.out")
+    process = spawn([options.program, "-b", new.address, "cluster", "promote", "--yes", "--wait=1h",
+                     "--from", f"127.0.0.1:{free_port()}"], output)
+    until(lambda: "the source" in text_of(output), "it does not try the source")
+    process.send_signal(signal.SIGSTOP)  # so the copy grows in time, however slow the machine is
+    mirror.reaches("t", old.write("t", ["more"]) + 1)
+    process.send_signal(signal.SIGCONT)
+    until(lambda: "still grow" in text_of(output), lambda: text_of(output))
+    process.kill()
+    same("NOT_ENOUGH_REPLICAS", new.produce("t", 0, ["too early"])[0])
+    mirror.stop()
 
 
 @scenario("a tombstone that went while the mirror was away stops the partition")
@@ -397,14 +499,28 @@ def _():
 @scenario("a mirror of many topics does not write its cached settings over newer ones")
 def _():
     old, new = two_brokers()
-    for i in range(60):
-        old.create(f"more-{i}")
-    mirror = caught_up(old, new)
-    for offset, b in (1, old), (2, new):  # the second is what a promotion or another mirror does
-        b.rollway("topic", "alter", "t", "--set", "retention.bytes=123456789")
-        set_position(old, offset)
-        mirror.until(lambda: position(new) == offset, "the committed offset does not follow")
-    assert "123456789" in new.rollway("topic", "describe", "t", "--configs")
+    created = 0
+    # The cache lasts 0.1 s per topic. An attempt that outlasts it proves nothing, so a slow machine
+    # tries again with more topics.
+    for count in 60, 180, 600:
+        for created in range(created + 1, count + 1):
+            old.create(f"more-{created}")
+        set_position(old, 0)
+        mirror = Mirror(old, new)
+        mirror.until(lambda: position(new) == 0, "the topics are not mirrored")
+        mirror.stop()
+        began = time.monotonic()
+        mirror.start()
+        mirror.reaches("t", old.write("t", ["the cache is filled"]) + 1)
+        for b in old, new:  # the second is what a promotion or another mirror does
+            b.rollway("topic", "alter", "t", "--set", f"retention.bytes={count}000000")
+        set_position(old, 1)
+        mirror.until(lambda: position(new) == 1, "the committed offset does not follow")
+        mirror.stop()
+        same(f"{count}000000", new.configs("t")["retention.bytes"])
+        if time.monotonic() - began < count / 10:
+            return
+    raise AssertionError("each attempt has outlasted the cache")
 
 
 @scenario("a cluster is not mirrored into itself, nor into the source of its copies")

@@ -44,21 +44,41 @@ static void choose_kinds(const struct rw_mirror *m, struct rw_source *s)
                                RW_STATE(USERS) | RW_STATE(ALERT_RULES) | RW_STATE(SCHEMAS));
 }
 
+/* Kafka silently omits the groups of an offline partition from its lists. */
+static void check_coordinators(struct rw_mirror *m)
+{
+    static const char *gap =
+        "the source does not list all groups: a partition of __consumer_offsets has no leader";
+    const struct rw_topic *t = rw_cluster_topic(m->source.cluster, "__consumer_offsets");
+    struct rw_group_list *groups = &m->round->groups;
+    for (int32_t i = 0; t && !t->error && groups->n_gaps == 0 && i < t->n_partitions; i++)
+        if (t->partitions[i].leader < 0) {
+            groups->gaps = &gap;
+            groups->n_gaps = groups->gaps_cap = 1;
+            rw_mirror_tell_fault(m, gap, NULL);
+        }
+}
+
 static int describe_source(struct rw_mirror *m, struct rw_source *s)
 {
     struct rw_restore *r = &m->round->restore;
     struct rw_cluster *source = m->source.cluster;
     r->saved = (struct rw_saved_cluster){RW_RECORDS_ARE_MIRRORED, .time_ms = rw_mirror_now_ms(m),
-                                         .brokers = source->options.brokers};
+                                         .brokers = m->from};
     int rc = rw_cluster_refresh(source, NULL, 0, false, m->source.err);
     /* One that closes connections may only want a login. */
     m->is_source_gone = rw_code_is_connection(rc) && rc != RW_E_CLOSED;
-    if (!(r->saved.moment = rw_arena_printf(&r->arena, RW_MIRROR_MOMENT "%s", source->cluster_id)))
+    if (!(r->saved.brokers = rw_round_list_brokers(m)) ||
+        !(r->saved.moment = rw_arena_printf(&r->arena, RW_MIRROR_MOMENT "%s", source->cluster_id)))
         return rw_restore_no_memory(r);
     const bool is_unreached = rc != RW_OK;
     choose_kinds(m, s);
     rc = rc ? rc : rw_source_describe(s);
     m->round->there = s->topics;
+    if (!rc && !m->args.no_groups) {
+        m->round->groups = s->groups;
+        check_coordinators(m);
+    }
     const char *warning;
     for (int at = 0; !rc && (warning = rw_source_next_warning(s, &at));)
         rw_admin_tell(&m->target, "not copied: %s", warning);
@@ -77,13 +97,12 @@ static int describe_source(struct rw_mirror *m, struct rw_source *s)
 int rw_round_load(struct rw_mirror *m, const struct rw_seen_topics *cached)
 {
     struct rw_restore *r = &m->round->restore;
-    struct rw_arena scratch = {0};
     struct rw_source source = {.admin = &m->source,
                                .arena = &r->arena,
                                .args = &m->args,
                                .cached = cached,
-                               .groups_arena = &scratch,
-                               .requires_stable_offsets = m->promotes,
+                               .groups_arena = &r->arena,
+                               .requires_stable_offsets = m->promotes && !m->accepts_unstable,
                                .tell_fault = rw_mirror_tell_fault};
     const int asked = describe_source(m, &source);
     const struct rw_client_err why = *m->source.err;
@@ -94,6 +113,5 @@ int rw_round_load(struct rw_mirror *m, const struct rw_seen_topics *cached)
         *m->source.err = why;
     rc = rc ? rc : rw_seen_offsets_ask(&m->target, &r->arena, &m->round->here);
     rc = rc ? rc : rw_source_save(&source, is_taken, &r->saved);
-    rw_arena_deinit(&scratch);
     return rc;
 }

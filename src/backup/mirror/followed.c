@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include "admin/topics.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/units.h"
@@ -18,6 +17,12 @@ static bool has_name(const void *item, const void *name)
 struct rw_followed *rw_followed_find(const struct rw_mirror *m, const char *topic)
 {
     return rw_map_get(&m->followed, rw_hash_str(rw_str(topic)), has_name, topic);
+}
+
+struct rw_copy *rw_followed_copy(const struct rw_mirror *m, const char *topic, int32_t partition)
+{
+    const struct rw_followed *f = rw_followed_find(m, topic);
+    return f && partition >= 0 && partition < f->n ? f->copies[partition] : NULL;
 }
 
 struct rw_copy_progress rw_followed_progress(const struct rw_mirror *m, const struct rw_copy *c)
@@ -93,7 +98,8 @@ static struct rw_mirror_rules rules_of(const struct rw_round *round,
     const bool has_masks = rw_seen_has_masks(rw_seen_topic(&round->here, t->is->name)) ||
                            strstr(t->is->name, RW_DLQ_SUFFIX);
     struct rw_mirror_rules rules = {rw_saved_has_policy(saved, t->was, "compact"), has_masks,
-                                    .safe_ms = rw_known_current_ms(t->is->settings)};
+                                    .safe_ms = rw_known_current_ms(t->is->settings),
+                                    .keeps_start = !rw_saved_has_policy(saved, t->was, "delete")};
     if (!rw_units_parse_int(rw_saved_setting(saved, t->was, "delete.retention.ms"),
                             &rules.tombstone_ms))
         rules.tombstone_ms = 0;
@@ -114,6 +120,8 @@ static bool follow(struct rw_mirror *m, const struct rw_planned_topic *t)
         const int64_t safe_ms = rw_max(rules.safe_ms, c->rules.safe_ms);
         c->rules = rules;
         c->rules.safe_ms = safe_ms;
+        c->earlier_start = c->source_start;
+        c->source_start = was->start;
         c->source_end = was->end >= 0 ? was->end : c->source_end;
         c->seen_end = rw_max(c->seen_end, t->is->ends[i] ? t->is->ends[i] : was->start);
     }
@@ -131,55 +139,14 @@ int rw_followed_update(struct rw_mirror *m)
         const bool is_marked = rw_known_are_mirroring(t->is->settings);
         if (is_marked && rw_topic_is_written(t))
             fine &= follow(m, t);
-        if (rw_topic_is_written(t) ? !is_marked || t->is->n_partitions < t->was->n_partitions
-                                   : is_marked)
+        if (rw_topic_is_written(t) && (!is_marked || t->is->n_partitions < t->was->n_partitions))
             m->round->lacks_output = true;
     }
     RW_LIST_EACH_SAFE (it, later, &m->all_followed)
         if (!rw_followed_of(it)->planned)
             rw_followed_drop(m, rw_followed_of(it));
+    m->round->is_followed = fine;
     return fine ? RW_OK : rw_client_no_memory(m->target.err);
-}
-
-/* ---- their starts ---- */
-
-/* -1: it stays. A copy that the source has overtaken may hold the last of its records. */
-static int64_t choose_start(const struct rw_mirror *m, const struct rw_followed *f, int32_t i)
-{
-    const int64_t start = f->planned->was->partitions[i].start;
-    if (start <= f->planned->is->starts[i] ||
-        !rw_saved_has_policy(&m->round->restore.saved, f->planned->was, "delete"))
-        return -1;
-    const struct rw_copy_progress p = rw_followed_progress(m, f->copies[i]);
-    return p.stop || p.trouble_ms || p.end < start ? -1 : start;
-}
-
-static int trim_at(struct rw_mirror *m, int32_t leader, struct rw_admin_partition *list)
-{
-    int32_t n = 0;
-    RW_LIST_EACH (it, &m->all_followed) {
-        const struct rw_followed *f = rw_followed_of(it);
-        const struct rw_topic *t = rw_seen_topic(&m->round->here, f->topic)->there;
-        for (int32_t i = 0; i < f->n && i < t->n_partitions; i++) {
-            const int64_t start = t->partitions[i].leader == leader ? choose_start(m, f, i) : -1;
-            if (start > 0)
-                list[n++] = (struct rw_admin_partition){rw_str(f->topic), i, .offset = start};
-        }
-    }
-    return n == 0 ? RW_OK
-                  : rw_admin_demand(&m->target, leader,
-                                    rw_build_delete_records(&m->round->restore.arena, list, n),
-                                    "moving the start of a copy", NULL);
-}
-
-void rw_followed_trim(struct rw_mirror *m)
-{
-    const struct rw_cluster *cluster = m->target.cluster;
-    struct rw_admin_partition *list =
-        rw_restore_array(&m->round->restore, m->shared.n_copies, sizeof(*list));
-    for (int i = 0; i < cluster->n_nodes; i++)
-        rw_mirror_tell_failure(m, list ? trim_at(m, cluster->nodes[i].id, list)
-                                       : rw_client_no_memory(m->target.err));
 }
 
 /* ---- up to when they have the source's tombstones ---- */

@@ -11,6 +11,10 @@
 #include "base/list.h"
 #include "client/fetcher.h"
 
+/* A topic's latest gap, as the text of rw_copy_progress. It outlives the mirror, for the promotion.
+ */
+#define RW_MIRROR_GAP_KEY "rollway.restore.gap"
+
 enum { RW_LANES = 4, RW_LANE_TEXT_SIZE = 256 };
 
 struct rw_copy_progress {
@@ -19,6 +23,8 @@ struct rw_copy_progress {
     enum rw_mirror_stop stop;
     int64_t trouble_ms; /* since when it fails, with these words; 0: it does not */
     char trouble[RW_LANE_TEXT_SIZE];
+    int64_t skipped; /* offsets that the source deleted before they were copied */
+    char gap[80];    /* the latest of them, in words */
 };
 
 /* A partition. A round makes it, and its lane frees it. */
@@ -32,6 +38,8 @@ struct rw_copy {
     int64_t since_ms;
     int64_t source_end, seen_end; /* of the source and the copy, as last told */
     int64_t goal;                 /* the source's end just after the held positions were read */
+    int64_t source_start, earlier_start; /* of the source: in this round, and in the one before */
+    int64_t next_start;                  /* starts.c */
 
     /* Under the lock. Only the lane writes `progress`. */
     struct rw_mirror_rules rules;
@@ -46,6 +54,7 @@ struct rw_copy {
     size_t fetched_bytes;
     int64_t resume_us;
     int failures;
+    int64_t gap_end;
     int64_t stable_end, stable_ms; /* the source had it then, and the copy has yet to reach it */
 };
 

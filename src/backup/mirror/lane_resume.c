@@ -1,11 +1,13 @@
 /* Finds out where a copy goes on. It trusts nothing that was known before the interruption. */
 #include "backup/mirror/lane_private.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "backup/mirror/reader.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "client/admin/configure.h"
 #include "client/offsets.h"
 #include "wire/offsets.h"
 
@@ -132,6 +134,30 @@ static struct rw_offset_lookup *look_up(struct resuming *r, struct rw_admin *a, 
     return all;
 }
 
+/* Before the copy crosses the gap, which cannot be detected afterwards. Nodes up to 0.6.0 reject
+ * the key; then only this process reports the gap. */
+static int record_gap(struct rw_lane *l, struct rw_copy *c)
+{
+    const struct rw_transcript *t = &c->transcript;
+    const int64_t skipped = t->at - rw_max(t->end, c->gap_end);
+    char text[sizeof(c->progress.gap)];
+    if (t->stop || t->end == 0 || skipped <= 0)
+        return RW_OK;
+    (void)snprintf(text, sizeof(text), "%" PRId64 " to %" PRId64 " of partition %d", t->end,
+                   t->at - 1, c->index);
+    const struct rw_pair mark = {RW_STR_LIT(RW_MIRROR_GAP_KEY), rw_str(text)};
+    const int rc = rw_admin_alter_settings(l->target, RW_OF_TOPIC(c->topic), &mark, 1,
+                                           "recording a gap", &l->scratch);
+    if (rc && l->target->err->kafka != RW_KERR_INVALID_CONFIG)
+        return rc;
+    c->gap_end = t->at;
+    rw_lanes_lock(l->shared);
+    c->progress.skipped += skipped;
+    memcpy(c->progress.gap, text, sizeof(text));
+    rw_lanes_unlock(l->shared);
+    return RW_OK;
+}
+
 /* Returns why it has failed, or NULL. */
 static const char *resume_copy(struct resuming *r, int i)
 {
@@ -151,6 +177,8 @@ static const char *resume_copy(struct resuming *r, int i)
         return l->source->err->text;
     c->transcript.end = has.end;
     rw_transcript_resume(&c->transcript, start, end, rw_lane_wall_ms(l));
+    if (record_gap(l, c))
+        return l->target->err->text;
     const struct rw_fetch_range rest = {r->source.ends[i].topic, c->index, c->transcript.at,
                                         RW_FETCH_NO_END, c};
     if (rw_fetcher_assign(l->fetcher, &rest, &c->from, l->source->err))

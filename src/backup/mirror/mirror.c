@@ -189,6 +189,7 @@ int rw_mirror_carry_out(struct rw_mirror *m, int planned)
         rw_mirror_tell_failure(m, act(m, &has_new_partitions));
         rw_followed_trim(m);
         rw_mirror_tell_failure(m, rw_followed_store_times(m));
+        rw_mirror_tell_failure(m, rw_round_store_marks(m));
     } else if (m->round) {
         m->round->lacks_output = true;
     }

@@ -8,7 +8,7 @@
 
 #include "backup/mirror/lane.h"
 #include "backup/restore/restore.h"
-#include "backup/source/topics.h"
+#include "backup/source/source.h"
 
 /* A topic whose partitions the lanes have. */
 struct rw_followed {
@@ -17,6 +17,7 @@ struct rw_followed {
     struct rw_copy **copies;
     size_t cap;
     int32_t n;
+    bool has_patterns;                      /* this mirror has stored its --exclude in the topic */
     const struct rw_planned_topic *planned; /* from rw_followed_update() to the end of that round */
 };
 
@@ -24,6 +25,7 @@ struct rw_followed {
 struct rw_mirror {
     struct rw_restore_caller *caller; /* is told each thing once while it lasts */
     struct rw_cluster *source_cluster;
+    const char *from; /* those of its brokers that the user has named */
     struct rw_restore_args args;
     bool promotes;
 
@@ -46,15 +48,18 @@ struct rw_mirror {
     int64_t positions_ms;        /* when those were read, or the mirror began */
     int n_faults, n_last_faults; /* in this round, and in the last whole one */
     bool has_planned;
-    bool is_last_round;  /* it needs no pause once its positions are stored */
-    bool is_source_gone; /* in the last round */
-    bool is_over;        /* its topics are promoted */
+    bool is_last_round;    /* it needs no pause once its positions are stored */
+    bool accepts_unstable; /* a forced promotion no longer waits for pending offset commits */
+    bool is_source_gone;   /* in the last round */
+    bool is_over;          /* its topics are promoted */
 };
 
 struct rw_round {
     struct rw_restore restore;
     struct rw_seen_topics here, there;
-    bool lacks_output; /* a topic is not being copied, so no position is safe */
+    struct rw_group_list groups; /* of the source */
+    bool is_followed;            /* the lanes have its partitions */
+    bool lacks_output;           /* a topic is not being copied yet, so no position is safe */
     bool has_promoted;
 };
 
@@ -67,6 +72,18 @@ RW_MUST int rw_mirror_plan(struct rw_mirror *m);
 /* The rest of a round whose plan has ended with `planned`, and the pause before the next. What
  * fails is told as a fault. RW_E_CANCELED; RW_E_TIMEOUT at the command's deadline. */
 RW_MUST int rw_mirror_carry_out(struct rw_mirror *m, int planned);
+
+/* ---- preflight.c ---- */
+
+/* After a plan: reports as faults what would keep it from being carried out. */
+RW_MUST int rw_mirror_preflight(struct rw_mirror *m);
+
+/* ---- marks.c ---- */
+
+/* `from`, followed by the brokers that an earlier mirror has recorded together with them. */
+RW_MUST int rw_mirror_recall_brokers(struct rw_admin *a, const struct rw_restore_args *args,
+                                     const char *from, struct rw_arena *arena,
+                                     const char **ret_brokers);
 
 /* ---- report.c ---- */
 
@@ -101,17 +118,23 @@ struct rw_promotion {
     const char *obstacle; /* why the copy may not be whole; NULL: it is */
     bool is_of_all;       /* topics of the source, as their mirror was */
     bool is_source_gone, is_idle;
-    int64_t moved_ms;
+    bool has_grown;          /* a copy has, while the source did not respond */
+    bool has_forced_offsets; /* they were stored although records are missing */
+    int64_t moved_ms, heard_ms;
+    uint64_t ends_sum; /* of the copies */
     struct rw_seen_topics seen;
     struct rw_promoted_partition *partitions;
     size_t n_partitions;
 };
 
-/* Those of the wanted topics that are mirrored; none, if they were promoted before. */
+/* Those of the wanted topics that are mirrored; none, if they were promoted before. Adds the
+ * mirror's patterns to args->excluded. */
 RW_MUST int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a,
-                              const struct rw_restore_args *args);
+                              struct rw_restore_args *args);
 /* Makes rounds until the source is idle and all of it is here, or it is gone, or for wait_ms. */
 RW_MUST int rw_promotion_await(struct rw_promotion *p, struct rw_mirror *m);
 /* Fills in the partitions. */
 RW_MUST int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m);
+/* risks.c: then names each group that may reprocess records, or may have lost output. */
+void rw_promotion_tell_risks(const struct rw_promotion *p, struct rw_mirror *m);
 RW_MUST int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m);

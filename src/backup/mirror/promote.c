@@ -4,11 +4,14 @@
  */
 #include "backup/mirror/round.h"
 
+#include "backup/mirror/name_list.h"
 #include "backup/mirror/reader.h"
+#include "base/assert.h"
 #include "base/order.h"
 #include "client/admin/configure.h"
 
-enum { GONE_MS = 5000 }; /* a source that is silent for less may be restarting */
+enum { GONE_MS = 5000 };   /* a source that is silent for less may be restarting */
+enum { CHECK_MS = 30000 }; /* for has_unchecked_copy() */
 
 /* ---- which topics ---- */
 
@@ -17,16 +20,35 @@ static bool is_of_mirror(const struct rw_seen_topic *t)
     return t && rw_text_begins(rw_known_moment(t->settings), RW_MIRROR_MOMENT);
 }
 
-int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a,
-                      const struct rw_restore_args *args)
+/* False: no memory. */
+static bool add_stored_patterns(struct rw_promotion *p, struct rw_restore_args *args)
+{
+    for (size_t i = 0; i < p->seen.n; i++) {
+        const struct rw_str stored = rw_known_own(p->seen.at[i].settings, RW_MIRROR_EXCLUDE_KEY);
+        if (rw_seen_awaits_promotion(&p->seen.at[i]) &&
+            !rw_name_list_covers(rw_str(args->excluded), stored) &&
+            !(args->excluded =
+                  rw_name_list_join(rw_str(args->excluded), stored, INT32_MAX, p->arena)))
+            return false;
+    }
+    return true;
+}
+
+int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a, struct rw_restore_args *args)
 {
     struct rw_seen_topics all = {0};
     struct rw_str moment = RW_STR_NULL;
     bool has_any = false;
     const int rc = rw_seen_topics_ask(a, args, NULL, p->arena, &all);
-    if (rc || !(p->topics = rw_arena_array(p->arena, all.n + 1, sizeof(*p->topics))))
+    p->seen = all;
+    if (rc || !add_stored_patterns(p, args) ||
+        !(p->topics = rw_arena_array(p->arena, all.n + 1, sizeof(*p->topics))))
         return rc ? rc : rw_client_no_memory(a->err);
     for (const struct rw_seen_topic *t = all.at; t < all.at + all.n; t++) {
+        if (args->n_topics == 0 && rw_seen_awaits_promotion(t) && !rw_mirror_wants(args, t->there))
+            rw_admin_tell(a,
+                          "warning: %s is excluded, and stays closed until it is promoted by name",
+                          t->there->name);
         if (!rw_mirror_wants(args, t->there))
             continue;
         if (t->error)
@@ -94,12 +116,28 @@ static const char *find_obstacle(struct rw_promotion *p, const struct rw_mirror 
     return text ? text : "the copy is behind";
 }
 
+/* The members of a streams group (KIP-1071) are assigned tasks, so its committed offsets have to
+ * show which topics it reads. Before its first commit it may read any. */
+static bool is_active_streams_group(const struct rw_mirror *m, const struct rw_described_group *g)
+{
+    if (!rw_str_is(g->protocol_type, "streams") || rw_str_is(g->state, "Empty") ||
+        rw_str_is(g->state, "Dead"))
+        return false;
+    for (int i = 0; i < g->partitions.n; i++)
+        if (rw_followed_find(m, g->partitions.v[i].topic))
+            return true;
+    return g->partitions.n == 0 && m->args.n_topics == 0;
+}
+
 /* A member may have read records for which it has yet to commit. NULL: there is none. */
 static const char *find_member(struct rw_promotion *p, struct rw_mirror *m)
 {
     struct rw_arena scratch = {0};
     struct rw_group_list all = {0};
     const char *name = NULL;
+    for (int i = 0; i < m->round->groups.n; i++)
+        if (is_active_streams_group(m, &m->round->groups.groups[i]))
+            name = m->round->groups.groups[i].name;
     int rc = rw_group_list_ask(m->source.cluster, &scratch, &all, m->source.err);
     for (int i = 0; !rc && !name && i < all.n; i++) {
         struct rw_described_group *d = &all.groups[i];
@@ -139,22 +177,98 @@ static int make_round(struct rw_promotion *p, struct rw_mirror *m)
     return rc;
 }
 
+/* Since the last call. A cluster that cannot say must not be kept from taking over. */
+static bool have_copies_grown(struct rw_promotion *p, struct rw_mirror *m)
+{
+    struct rw_arena scratch = {0};
+    const bool is_known = rw_seen_offsets_ask(&m->target, &scratch, &p->seen) == RW_OK;
+    const uint64_t before = p->ends_sum;
+    uint64_t sum = 0;
+    for (struct rw_seen_topic *t = p->seen.at; t < p->seen.at + p->seen.n; t++) {
+        for (int32_t i = 0; is_known && rw_seen_awaits_promotion(t) && i < t->n_partitions; i++)
+            sum += (uint64_t)rw_max(0, t->ends[i].offset);
+        t->starts = t->ends = NULL;
+    }
+    rw_arena_deinit(&scratch);
+    p->ends_sum = is_known ? sum : before;
+    return p->ends_sum > before;
+}
+
+/* A copy that grows proves that some mirror still reaches the source. Its producers may pause, so
+ * from then on the silence has to be longer. */
+static void find_if_gone(struct rw_promotion *p, struct rw_mirror *m)
+{
+    const bool grows = have_copies_grown(p, m), is_alive = grows || !m->is_source_gone;
+    const int64_t now_ms = rw_mirror_now_ms(m);
+    p->has_grown |= grows && m->is_source_gone;
+    p->heard_ms = is_alive ? now_ms : p->heard_ms;
+    const int64_t silence_ms =
+        p->has_grown ? rw_max(GONE_MS, p->wait_ms / 2) : rw_min(GONE_MS, p->wait_ms);
+    p->is_source_gone = !is_alive && now_ms - p->heard_ms >= silence_ms;
+    if (p->has_grown && m->is_source_gone && !p->is_source_gone)
+        p->obstacle =
+            "the source is alive: it cannot be reached from here, but the copies still grow";
+}
+
+/* Until its lane has compared a copy with the source, no committed offset can be stored in it. */
+static bool has_unchecked_copy(const struct rw_mirror *m)
+{
+    RW_LIST_EACH (it, &m->all_followed) {
+        const struct rw_followed *f = rw_followed_of(it);
+        for (int32_t i = 0; i < f->n; i++) {
+            const struct rw_copy_progress progress = rw_followed_progress(m, f->copies[i]);
+            if (progress.end < 0 && !progress.stop && !progress.trouble_ms)
+                return true;
+        }
+    }
+    return false;
+}
+
+static int make_rounds(struct rw_promotion *p, struct rw_mirror *m)
+{
+    const int64_t began_ms = p->heard_ms = rw_mirror_now_ms(m);
+    int64_t copied_ms = began_ms;
+    (void)have_copies_grown(p, m);
+    for (bool is_late = false;;) {
+        const uint64_t ends_before = p->ends_sum;
+        m->accepts_unstable = is_late && p->is_forced && p->obstacle;
+        const int rc = make_round(p, m);
+        if (rc)
+            return rc;
+        find_if_gone(p, m);
+        if (p->is_source_gone || (p->obstacle ? is_late : p->is_idle && !m->accepts_unstable))
+            return RW_OK;
+        const int64_t now_ms = rw_mirror_now_ms(m);
+        if (p->obstacle && (p->has_grown || now_ms - began_ms > GONE_MS))
+            rw_admin_tell(&m->target, "waiting, because %s", p->obstacle);
+        copied_ms = p->ends_sum == ends_before ? copied_ms : now_ms;
+        const bool is_stuck =
+            m->is_source_gone || (m->n_faults > 0 && now_ms - copied_ms > GONE_MS);
+        is_late = now_ms - began_ms >= p->wait_ms || (p->is_forced && (m->stored || is_stuck));
+        if (p->is_forced && now_ms - began_ms < CHECK_MS && has_unchecked_copy(m))
+            is_late = false;
+    }
+}
+
 int rw_promotion_await(struct rw_promotion *p, struct rw_mirror *m)
 {
-    const int64_t began_ms = rw_mirror_now_ms(m);
-    int64_t heard_ms = began_ms;
-    for (bool is_late = false;;) {
-        const int rc = make_round(p, m);
-        const int64_t now_ms = rw_mirror_now_ms(m);
-        heard_ms = m->is_source_gone ? heard_ms : now_ms;
-        p->is_source_gone = m->is_source_gone && now_ms - heard_ms >= rw_min(GONE_MS, p->wait_ms);
-        if (rc || p->is_source_gone || (p->obstacle ? is_late : p->is_idle))
-            return rc;
-        if (p->obstacle && now_ms - began_ms > GONE_MS)
-            rw_admin_tell(&m->target, "waiting, because %s", p->obstacle);
-        is_late =
-            now_ms - began_ms >= p->wait_ms || (p->is_forced && (m->stored || m->n_faults > 0));
+    const int rc = make_rounds(p, m);
+    if (rc || !m->round || !m->round->is_followed)
+        return rc;
+    /* The offsets that a mirror has left here may be of any age. */
+    p->has_forced_offsets = p->is_forced && !m->stored;
+    if (p->has_forced_offsets) {
+        struct rw_saved_cluster *last = &m->round->restore.saved;
+        for (size_t i = 0; i < last->n_positions; i++)
+            last->positions[i].trend = RW_POSITION_STANDS; /* so that a reset follows too */
+        rw_round_store_positions(m, m->round);
+        rw_mirror_keep(m, &m->stored, m->round);
+        rw_mirror_keep(m, &m->held, NULL);
     }
+    rw_followed_trim(m);
+    if (!p->obstacle && m->n_faults > 0)
+        p->obstacle = "the start offsets could not be copied";
+    return RW_OK;
 }
 
 /* ---- what the copies have ---- */
@@ -201,6 +315,10 @@ static bool is_chosen(const struct rw_promotion *p, const struct rw_mirror *m,
 int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 {
     int32_t n = 0;
+    /* Only a plan of all topics has reported these. */
+    for (size_t i = 0; (!p->is_of_all || !m->has_planned) && i < p->seen.n; i++)
+        rw_mirror_tell_history(m, &p->seen.at[i]);
+    p->seen = (struct rw_seen_topics){0};
     int rc = rw_seen_topics_ask(&m->target, &m->args, NULL, p->arena, &p->seen);
     rc = rc ? rc : rw_seen_offsets_ask(&m->target, p->arena, &p->seen);
     for (size_t i = 0; i < p->seen.n; i++)
@@ -218,8 +336,9 @@ int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 /* The origin and the time stay, by which a mirror knows that the topic was promoted. */
 int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
 {
+    static const char *const optional[] = {RW_MIRROR_EXCLUDE_KEY, RW_MIRROR_GAP_KEY};
     struct rw_setting_change *changes =
-        rw_admin_rows(p->arena, 4 * (int32_t)p->seen.n, sizeof(*changes));
+        rw_admin_rows(p->arena, 6 * (int32_t)p->seen.n, sizeof(*changes));
     struct rw_arena scratch = {0};
     int32_t n = 0;
     if (!changes)
@@ -236,6 +355,9 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
         changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_RESTORE_PENDING_KEY), RW_STR_NULL);
         changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_MIRROR_SOURCE_KEY), RW_STR_NULL);
         changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_MIRROR_ALL_KEY), RW_STR_NULL);
+        for (size_t i = 0; i < RW_COUNT(optional); i++) /* which older nodes do not know */
+            if (rw_known_own(t->settings, optional[i]).p)
+                changes[n++] = rw_setting_becomes(of, rw_str(optional[i]), RW_STR_NULL);
     }
     const int rc = rw_admin_apply_changes(&m->target, changes, n, p->arena);
     if (rc || n == 0)

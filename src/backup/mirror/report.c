@@ -1,8 +1,10 @@
 /* What a mirror says, and its metrics. Every round finds the same things, which are told once. */
 #include "backup/mirror/round.h"
 
+#include "backup/mirror/name_list.h"
 #include "base/order.h"
 #include "client/admin/one_topic.h"
+#include "meta/log_topics.h"
 
 enum {
     FORGETS_MS = 120000, /* what no round has said for so long */
@@ -71,11 +73,11 @@ static void tell_absence(struct rw_mirror *m, const struct rw_seen_topic *t)
     const char *name = t->there->name;
     if (!rw_str_is(rw_known_moment(t->settings), r->saved.moment)) {
         if (m->promotes ||
-            rw_str_is(rw_known_own(t->settings, RW_MIRROR_SOURCE_KEY), r->saved.brokers))
+            rw_name_list_covers(rw_known_own(t->settings, RW_MIRROR_SOURCE_KEY), rw_str(m->from)))
             rw_restore_fault(
                 &m->once, "check --from; if its source is lost, promote it with --force",
                 "%s is not mirrored: %s is another cluster than its source, or was made anew", name,
-                r->saved.brokers);
+                m->from);
     } else if (rw_admin_topic_is_hidden(&m->source, rw_str(name), &r->arena)) {
         rw_restore_fault(&m->once, "that needs Read and DescribeConfigs on it",
                          "%s is not mirrored: the source hides it from this user", name);
@@ -88,6 +90,85 @@ static void tell_absence(struct rw_mirror *m, const struct rw_seen_topic *t)
     }
 }
 
+static void tell_gap(struct rw_mirror *m, const char *topic, struct rw_str gap)
+{
+    if (gap.n > 0)
+        rw_admin_tell(
+            &m->target,
+            "warning: %s has a gap: the source deleted offsets %.*s before they were copied", topic,
+            gap.n, gap.p);
+}
+
+void rw_mirror_tell_history(struct rw_mirror *m, const struct rw_seen_topic *t)
+{
+    if (rw_seen_awaits_promotion(t))
+        tell_gap(m, t->there->name, rw_known_own(t->settings, RW_MIRROR_GAP_KEY));
+    else if (rw_text_begins(rw_known_moment(t->settings), RW_MIRROR_MOMENT))
+        rw_admin_tell(&m->target,
+                      "warning: %s was promoted earlier, and gets nothing from the source; if that "
+                      "was a drill, delete it to have it mirrored again",
+                      t->there->name);
+}
+
+static void tell_excluded(struct rw_mirror *m)
+{
+    const struct rw_cluster *source = m->source.cluster;
+    for (int i = 0; m->args.n_topics == 0 && i < source->n_topics; i++) {
+        const struct rw_topic *t = source->topics[i];
+        if (!t->error && !t->internal && !rw_mirror_selects(&m->args, t->name))
+            rw_admin_tell(&m->target, "not copied: the topic %s, which is excluded", t->name);
+    }
+}
+
+/* The value once the plan is carried out. Null: not known. */
+static struct rw_str planned_value(const struct rw_restore *r, const struct rw_planned_topic *t,
+                                   struct rw_str key)
+{
+    for (size_t i = 0; i < t->gets.n; i++)
+        if (rw_str_eq(t->gets.at[i].name, key))
+            return t->gets.at[i].value;
+    const struct rw_known_setting *k =
+        rw_known_find(t->is->exists ? t->is->settings : r->present.defaults, key);
+    return k ? k->value : RW_STR_NULL;
+}
+
+static void tell_settings(struct rw_mirror *m, const struct rw_planned_topic *t)
+{
+    const struct rw_restore *r = &m->round->restore;
+    const char *name = t->is->name, *tiered = "remote.storage.enable";
+    for (size_t i = 0; i < t->was->settings.n; i++) {
+        const struct rw_known_setting *k = &t->was->settings.at[i];
+        const bool is_state =
+            rw_str_is(k->key, RW_CLOSING_KEY) || rw_text_begins(k->key, "rollway.restore.") ||
+            rw_text_begins(k->key, "rollway.cold.") || rw_str_is(k->key, RW_LOGS_MARK);
+        if (!is_state && !rw_str_eq(planned_value(r, t, k->key), k->value))
+            rw_admin_tell(&m->target, "not copied: %s=%s of %s", k->key.p, k->value.p, name);
+    }
+    if (rw_str_is(rw_saved_setting(&r->saved, t->was, tiered), "true") &&
+        !rw_str_is(planned_value(r, t, rw_str(tiered)), "true"))
+        rw_admin_tell(&m->target,
+                      "warning: %s uses tiered storage only at the source, so all its records need "
+                      "local disk space here",
+                      name);
+    if (rw_str_is(planned_value(r, t, RW_STR_LIT(RW_UNCLEAN_KEY)), "true"))
+        rw_admin_tell(&m->target,
+                      "warning: %s has " RW_UNCLEAN_KEY
+                      "=true here, which can lose acknowledged records",
+                      name);
+}
+
+static void tell_topic(struct rw_mirror *m, const struct rw_planned_topic *t)
+{
+    if (t->fate == RW_TOPIC_REFUSED)
+        rw_restore_fault(&m->once,
+                         rw_known_are_mirroring(t->is->settings) ? RW_MIRROR_ANEW_HINT : NULL,
+                         "%s is not mirrored: %s", t->is->name, t->why);
+    if (t->fate == RW_TOPIC_KEPT || rw_known_are_mirroring(t->is->settings))
+        rw_mirror_tell_history(m, rw_seen_topic(&m->round->here, t->is->name));
+    if (rw_topic_is_written(t))
+        tell_settings(m, t);
+}
+
 void rw_round_tell_plan(struct rw_mirror *m)
 {
     const struct rw_round *round = m->round;
@@ -95,10 +176,8 @@ void rw_round_tell_plan(struct rw_mirror *m)
     for (size_t i = 0; i < plan->warnings.n; i++)
         rw_mirror_tell_note(m, plan->warnings.at[i]);
     for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++)
-        if (t->fate == RW_TOPIC_REFUSED)
-            rw_restore_fault(&m->once,
-                             rw_known_are_mirroring(t->is->settings) ? RW_MIRROR_ANEW_HINT : NULL,
-                             "%s is not mirrored: %s", t->is->name, t->why);
+        tell_topic(m, t);
+    tell_excluded(m);
     for (const struct rw_seen_topic *t = round->here.at; t < round->here.at + round->here.n; t++) {
         const char *name = t->there->name;
         if (!rw_seen_awaits_promotion(t) || !rw_mirror_wants(&m->args, t->there))
@@ -124,6 +203,7 @@ void rw_round_tell_stalls(struct rw_mirror *m)
         const struct rw_followed *f = rw_followed_of(it);
         for (int32_t i = 0; i < f->n; i++) {
             const struct rw_copy_progress p = rw_followed_progress(m, f->copies[i]);
+            tell_gap(m, f->topic, rw_str(p.gap));
             if (p.stop)
                 rw_restore_fault(&m->once, RW_MIRROR_ANEW_HINT, "%s-%d is stopped: %s", f->topic, i,
                                  rw_mirror_stop_text(p.stop));
@@ -138,7 +218,7 @@ void rw_round_tell_stalls(struct rw_mirror *m)
     if (laggard)
         rw_admin_tell(&m->target,
                       "the positions of all groups wait for %s, which may have their output: it is "
-                      "behind, is stopped, or has an open transaction",
+                      "behind, or has an open transaction",
                       laggard->topic);
     else if (m->round->lacks_output)
         rw_admin_tell(&m->target,
@@ -148,7 +228,7 @@ void rw_round_tell_stalls(struct rw_mirror *m)
 
 /* ---- numbers ---- */
 
-enum measure { LAG_MS, LAG_OFFSETS, STOPPED };
+enum measure { LAG_MS, LAG_OFFSETS, SKIPPED, STOPPED };
 
 static int64_t measure(const struct rw_mirror *m, const struct rw_followed *f, enum measure which)
 {
@@ -159,6 +239,7 @@ static int64_t measure(const struct rw_mirror *m, const struct rw_followed *f, e
         const struct rw_copy *c = f->copies[i];
         all[LAG_MS] = rw_max(all[LAG_MS], now_ms - rw_max(c->progress.current_ms, c->since_ms));
         all[LAG_OFFSETS] += rw_max(0, c->source_end - rw_max(c->progress.end, c->seen_end));
+        all[SKIPPED] += c->progress.skipped;
         all[STOPPED] += c->progress.stop != RW_MIRROR_GOES_ON;
     }
     rw_lanes_unlock(&m->shared);
@@ -202,6 +283,8 @@ void rw_mirror_put_metrics(const struct rw_mirror *m, struct rw_buf *out)
     put_of_topics(m, out, LAG_MS, "lag_seconds",
                   "The copy has all that was committed so long ago.");
     put_of_topics(m, out, LAG_OFFSETS, "lag_offsets", "Offsets of the source that the copy lacks.");
+    put_of_topics(m, out, SKIPPED, "skipped_offsets_total",
+                  "Offsets that the source deleted before they were copied.");
     put_of_topics(m, out, STOPPED, "stopped_partitions", "Partitions that cannot be continued.");
     put_single(out, "positions_age_seconds", "The groups' positions are those of so long ago.",
                (double)(rw_mirror_now_ms(m) - m->positions_ms) / 1000);

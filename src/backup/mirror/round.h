@@ -7,7 +7,9 @@
 #include "client/admin/group_list.h"
 #include "client/offsets.h"
 
-#define RW_MIRROR_ANEW_HINT "delete the copy to have it mirrored anew, or promote it with --force"
+#define RW_MIRROR_ANEW_HINT                                                                        \
+    "delete the copy to have it mirrored again, or leave it out with --exclude"
+#define RW_MIRROR_EXCLUDE_KEY "rollway.restore.exclude"
 /* With the source's id, it is the `moment` of the saved cluster. */
 #define RW_MIRROR_MOMENT "cluster-"
 
@@ -37,13 +39,25 @@ static inline struct rw_followed *rw_followed_of(struct rw_link *it)
 RW_MUST int rw_followed_update(struct rw_mirror *m);
 /* NULL: it is not followed. */
 struct rw_followed *rw_followed_find(const struct rw_mirror *m, const char *topic);
+struct rw_copy *rw_followed_copy(const struct rw_mirror *m, const char *topic, int32_t partition);
 struct rw_copy_progress rw_followed_progress(const struct rw_mirror *m, const struct rw_copy *c);
 void rw_followed_drop(struct rw_mirror *m, struct rw_followed *f);
-void rw_followed_trim(struct rw_mirror *m);
 RW_MUST int rw_followed_store_times(struct rw_mirror *m);
+
+/* starts.c */
+void rw_followed_trim(struct rw_mirror *m);
+
+/* ---- marks.c ---- */
+
+/* m->from, and the source's live brokers. NULL: no memory. */
+const char *rw_round_list_brokers(struct rw_mirror *m);
+RW_MUST int rw_round_store_marks(struct rw_mirror *m);
 
 /* ---- positions.c ---- */
 
+/* The committed offsets in this cluster, for rw_listed_offset(). */
+RW_MUST int rw_mirror_list_committed(struct rw_mirror *m, struct rw_arena *arena,
+                                     struct rw_group_list *ret_groups);
 /* A copy for which the held ones wait. NULL: there is none. */
 const struct rw_copy *rw_round_find_laggard(const struct rw_mirror *m);
 /* Stores those that have become safe. */
@@ -61,6 +75,8 @@ void rw_mirror_tell_note(void *mirror, const char *text);
 void rw_mirror_tell_fault(void *mirror, const char *text, const char *hint);
 /* Warnings, and the topics that are refused or were deleted. */
 void rw_round_tell_plan(struct rw_mirror *m);
+/* Of a topic in this cluster: that it has a gap, or was promoted. */
+void rw_mirror_tell_history(struct rw_mirror *m, const struct rw_seen_topic *t);
 /* What keeps records or positions from following. */
 void rw_round_tell_stalls(struct rw_mirror *m);
 

@@ -20,7 +20,7 @@ const char *rw_mirror_stop_text(enum rw_mirror_stop stop)
         [RW_MIRROR_DIVERGED] =
             "the source was truncated or made anew, and has other records than the copy",
         [RW_MIRROR_OVERTAKEN] = "retention has overtaken the mirror: the source has deleted "
-                                "records that the copy lacks",
+                                "records that the compacted copy lacks",
         [RW_MIRROR_MISSED_TOMBSTONES] =
             "the mirror was away or behind for longer than the source keeps its tombstones "
             "(delete.retention.ms), so the copy may have keys that were deleted",
@@ -33,9 +33,9 @@ void rw_transcript_resume(struct rw_transcript *t, int64_t start, int64_t end, i
 {
     if (t->last.offset < 0)
         t->began_empty_ms = t->rules.safe_ms = now_ms;
-    t->stop = end < t->end                            ? RW_MIRROR_TRUNCATED
-              : start > t->end && t->last.offset >= 0 ? RW_MIRROR_OVERTAKEN
-                                                      : RW_MIRROR_GOES_ON;
+    t->stop = end < t->end                                                    ? RW_MIRROR_TRUNCATED
+              : start > t->end && t->last.offset >= 0 && t->rules.keeps_start ? RW_MIRROR_OVERTAKEN
+                                                                              : RW_MIRROR_GOES_ON;
     t->at = rw_max(start, t->last.offset >= 0 ? t->last.offset : t->end);
     if (t->last.offset < start)
         t->last.offset = -1;

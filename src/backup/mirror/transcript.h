@@ -37,6 +37,7 @@ struct rw_mirror_rules {
     bool has_masks;       /* the copy has, so its values may differ */
     int64_t tombstone_ms; /* the source's delete.retention.ms */
     int64_t safe_ms;      /* as RW_MIRROR_CURRENT_KEY */
+    bool keeps_start;     /* its cleanup.policy lacks "delete", so the copy cannot be trimmed */
 };
 
 struct rw_transcript {
@@ -48,7 +49,8 @@ struct rw_transcript {
     enum rw_mirror_stop stop;
 };
 
-/* Set `rules`, `last` and `end` first. The offsets are the source's. */
+/* Set `rules`, `last` and `end` first. The offsets are the source's. If it has deleted offsets that
+ * the copy lacks, `at` is then beyond `end`. */
 void rw_transcript_resume(struct rw_transcript *t, int64_t start, int64_t end, int64_t now_ms);
 
 /* The source has shown that the copy is its beginning. */

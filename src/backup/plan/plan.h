@@ -20,6 +20,7 @@ struct rw_restore_args {
     bool no_acls, no_groups, no_alerts, no_schemas, no_cold;
     bool takes_over, is_forced;
     bool replaces, only_repairs;
+    const char *excluded; /* from a mirror of all topics: comma-separated globs; NULL: none */
 };
 
 static inline bool rw_restore_names(const struct rw_restore_args *args, struct rw_str topic)

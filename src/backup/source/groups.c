@@ -3,6 +3,7 @@
 #include "backup/source/source.h"
 
 #include "backup/ask.h"
+#include "base/bisect.h"
 
 enum { WITH_STABLE = 7 }; /* of OffsetFetch; it is also the last version for one group */
 
@@ -14,6 +15,7 @@ static bool is_queue(const struct rw_described_group *g)
 static void tell_untold(struct rw_source *s, struct rw_described_group *g, const char *why)
 {
     g->partitions.n = 0;
+    g->coordinator = RW_ANY_NODE; /* for rw_listed_offset() */
     rw_source_fault(s, NULL, "the source does not tell the positions of %s: %s", g->name, why);
 }
 
@@ -29,7 +31,7 @@ static int take_positions(struct rw_source *s, const struct rw_offset_fetch_resp
             if (!p || (row->metadata.n > 0 && !(p->metadata = rw_arena_cstr(arena, row->metadata))))
                 return rw_client_no_memory(s->admin->err);
             p->offset = row->committed_offset;
-            if (s->args->n_topics == 0 || rw_restore_names(s->args, told->topics[i].name))
+            if (row->error_code && rw_mirror_selects(s->args, p->topic))
                 error = row->error_code;
         }
     rw_positions_sort(&g->partitions);
@@ -106,6 +108,17 @@ int rw_source_ask_offsets(struct rw_source *s)
     for (int i = 0; !rc && i < into->n; i++)
         rc = is_queue(&into->groups[i]) ? ask_queue(s, &into->groups[i], arena) : RW_OK;
     return rc;
+}
+
+int64_t rw_listed_offset(const struct rw_group_list *all, const char *group, const char *topic,
+                         int32_t partition)
+{
+    const size_t at = RW_BISECT(i, (size_t)all->n, strcmp(all->groups[i].name, group) < 0);
+    if (at == (size_t)all->n || strcmp(all->groups[at].name, group) != 0)
+        return all->cluster && all->n_gaps == 0 ? -1 : RW_OFFSET_UNKNOWN;
+    const struct rw_described_group *g = &all->groups[at];
+    const struct rw_position *p = rw_positions_find(&g->partitions, rw_str(topic), partition);
+    return p ? p->offset : g->coordinator == RW_ANY_NODE ? RW_OFFSET_UNKNOWN : -1;
 }
 
 /* ---- their settings, such as a queue's topic for dead letters ---- */

@@ -4,6 +4,11 @@
 #include "backup/kafka.h"
 #include "base/bisect.h"
 #include "base/order.h"
+#include "wire/backup.h"
+
+/* The size of a transaction marker. As a limit it closes a topic of the source to producers, while
+ * open transactions can still end. */
+#define MARKER_BYTES "78"
 
 /* In the spelling in which this cluster will tell it. Here and below, false: no memory. */
 static bool load_setting(const struct rw_source *s, struct rw_known_setting k,
@@ -11,6 +16,8 @@ static bool load_setting(const struct rw_source *s, struct rw_known_setting k,
 {
     struct rw_buf text = {0};
     struct rw_err why;
+    if (rw_str_is(k.key, RW_CLOSING_KEY) && rw_str_is(k.value, MARKER_BYTES))
+        k.value = RW_STR_LIT("0"); /* closed, which the planner does not copy */
     const int rc = rw_config_canonical(rw_config_find(RW_SCOPE_TOPIC, k.key), k.value, &text, &why);
     k.value = rw_arena_str(s->arena, rw_buf_cstr(&text));
     into->at[into->n++] = k;
@@ -31,10 +38,17 @@ static bool load_settings(const struct rw_source *s, const char *topic,
         const struct rw_known_setting k = from.at[i];
         if (topic && k.origin != RW_SETTING_IS_OWN)
             continue;
+        if (!topic && rw_str_is(k.key, RW_UNCLEAN_KEY) && rw_str_is(k.value, "true")) {
+            rw_admin_tell(s->admin, "not copied: the source's default " RW_UNCLEAN_KEY
+                                    "=true, which can lose acknowledged records");
+            continue;
+        }
         const enum rw_kafka_setting_fate fate = rw_kafka_setting_fate(
             RW_SCOPE_TOPIC, &(struct rw_describe_configs_response_config){k.key, .value = k.value});
         if (fate == RW_KAFKA_SETTING_TAKEN && !load_setting(s, k, into))
             return false;
+        if (fate == RW_KAFKA_SETTING_IGNORED && topic)
+            rw_admin_tell(s->admin, "not copied: %s=%s of %s", k.key.p, k.value.p, topic);
         if (fate == RW_KAFKA_SETTING_REFUSED && k.origin != RW_SETTING_IS_BUILT_IN)
             rw_admin_tell(s->admin, "%s=%s of %s is left out, because Rollway would refuse it",
                           k.key.p, k.value.p, topic ? topic : "the source's brokers");

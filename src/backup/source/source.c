@@ -14,7 +14,8 @@ void rw_source_fault(const struct rw_source *s, const char *hint, const char *fo
     va_start(args, format);
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
-    s->tell_fault(s->admin->tell_arg, text, hint);
+    if (s->tell_fault)
+        s->tell_fault(s->admin->tell_arg, text, hint);
 }
 
 /* Clears *may_exist if the source is known to have nothing of this kind. */

@@ -7,6 +7,8 @@
 #include "client/admin/group_list.h"
 #include "client/admin/tell.h"
 
+#define RW_UNCLEAN_KEY "unclean.leader.election.enable"
+
 /* Set the first two groups, and zero the rest. */
 struct rw_source {
     struct rw_admin *admin;
@@ -21,7 +23,8 @@ struct rw_source {
     const struct rw_seen_topics *cached; /* as for rw_seen_topics_ask() */
     struct rw_arena *groups_arena;
     bool requires_stable_offsets;
-    /* An error that affects only some groups. It gets admin->tell_arg; the hint may be NULL. */
+    /* Optional. An error that affects only some groups. It gets admin->tell_arg; the hint may be
+     * NULL. */
     void (*tell_fault)(void *arg, const char *text, const char *hint);
 
     enum rw_state_outcome outcomes[RW_STATE_KINDS];
@@ -42,6 +45,12 @@ const char *rw_source_next_warning(const struct rw_source *s, int *at);
 RW_MUST int rw_source_save(const struct rw_source *s,
                            bool (*includes)(void *arg, const struct rw_seen_topic *t),
                            struct rw_saved_cluster *into);
+
+enum { RW_OFFSET_UNKNOWN = -2 };
+
+/* A committed offset in `groups`. -1: there is none. RW_OFFSET_UNKNOWN: the request has failed. */
+int64_t rw_listed_offset(const struct rw_group_list *all, const char *group, const char *topic,
+                         int32_t partition);
 
 /* ---- for the files of this directory ---- */
 

@@ -1,21 +1,39 @@
 /* See topics.h. */
 #include "backup/source/topics.h"
 
+#include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include "admin/restoring.h"
 #include "backup/ask.h"
+#include "backup/kafka.h"
 #include "base/bisect.h"
 #include "meta/alerts.h"
 #include "meta/masking.h"
 #include "meta/schemas.h"
 #include "wire/offsets.h"
 
+bool rw_mirror_selects(const struct rw_restore_args *args, const char *topic)
+{
+    if (args->n_topics > 0)
+        return rw_restore_names(args, rw_str(topic));
+    for (struct rw_str rest = rw_str(args->excluded); rest.n > 0;) {
+        const struct rw_str next = rw_text_cut(&rest, ',');
+        char pattern[1024];
+        (void)snprintf(pattern, sizeof(pattern), "%.*s", next.n, next.p);
+        if (fnmatch(pattern, topic, 0) == 0)
+            return false;
+    }
+    /* Amazon MSK probes its brokers through these topics, and its customers cannot stop that. */
+    return !rw_text_begins(rw_str(topic), "__amazon_msk_canary");
+}
+
 bool rw_mirror_wants(const struct rw_restore_args *args, const struct rw_topic *t)
 {
     if (t->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION || rw_restore_is_of_coordinators(t->name) ||
         strcmp(t->name, RW_ALERTS_TOPIC) == 0 || strcmp(t->name, "__remote_log_metadata") == 0)
         return false;
-    return args->n_topics == 0 || rw_restore_names(args, rw_str(t->name));
+    return rw_mirror_selects(args, t->name);
 }
 
 struct rw_seen_topic *rw_seen_topic(const struct rw_seen_topics *all, const char *name)
@@ -41,6 +59,7 @@ struct describing {
     struct rw_seen_topics *all;
     struct rw_arena *arena;
     size_t defaults_max;
+    bool is_kafka;
     struct rw_known_settings last; /* the next topic shares the texts that it has too */
 };
 
@@ -87,8 +106,14 @@ static int describe_batch(struct rw_admin *a, struct describing *d, const struct
 {
     const struct rw_describe_configs_response_resource *results = NULL;
     struct rw_arena scratch = {0};
-    int rc = rw_source_describe_settings(a, (struct rw_settings_batch){RW_ANY_NODE, of, .n = n},
-                                         &scratch, &results);
+    struct rw_settings_batch batch = {RW_ANY_NODE, of, n, d->is_kafka};
+    int rc = rw_source_describe_settings(a, batch, &scratch, &results);
+    /* That request named Rollway's keys, so the response lacks those that only Kafka has. */
+    for (int32_t i = 0; !rc && !d->is_kafka && i < n; i++)
+        if (!results[i].error_code && rw_settings_are_kafkas(&results[i])) {
+            batch.is_kafka = d->is_kafka = true;
+            rc = rw_source_describe_settings(a, batch, &scratch, &results);
+        }
     for (int32_t i = 0; !rc && i < n; i++) {
         struct rw_seen_topic *t = rw_seen_topic(d->all, of[i].name.p);
         struct rw_known_settings known;

@@ -20,6 +20,9 @@ struct rw_seen_topics {
     struct rw_known_settings defaults; /* that any of them inherits */
 };
 
+/* It is named, or none is and it is not excluded. */
+bool rw_mirror_selects(const struct rw_restore_args *args, const char *topic);
+/* It also exists, and is not internal to the brokers. */
 bool rw_mirror_wants(const struct rw_restore_args *args, const struct rw_topic *t);
 /* The wanted topics, and that of the schemas. Settings that `cached` has for the same topic id are
  * copied instead of requested; it may be NULL. */

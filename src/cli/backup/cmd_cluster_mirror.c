@@ -13,8 +13,10 @@ static int make_rounds(struct rw_cli *cli, struct rw_cli_mirror *c)
     rw_cli_restore_print_plan(cli, &m->round->restore.plan);
     if (rw_cli_flush(cli))
         return RW_EXIT_FAILED;
+    if (rw_cli_has(cli, "dry") && !m->is_over)
+        return rw_cli_restore_status(&c->run, rw_mirror_preflight(m));
     for (; !m->is_over; rc = rw_mirror_plan(m))
-        if (rw_cli_has(cli, "dry") || (rc = rw_mirror_carry_out(m, rc)) != RW_OK)
+        if ((rc = rw_mirror_carry_out(m, rc)) != RW_OK)
             return rw_cli_restore_status(&c->run, rc);
     rw_admin_tell(&c->run.admin, "the topics are promoted, so the mirror ends");
     return RW_EXIT_OK;
@@ -25,11 +27,11 @@ static int run_cluster_mirror(struct rw_cli *cli, struct rw_cli_client *client,
 {
     struct rw_cli_mirror c = {0};
     const char *metrics = rw_cli_string(cli, "metrics", NULL);
-    int status = rw_cli_restore_begin(&c.run, client, 0, arena);
+    int status = rw_cli_mirror_begin(&c, client, arena);
     c.run.restore.args.no_acls = !rw_cli_has(cli, "acls");
     status = status ? status : rw_cli_restore_read_replicas(&c.run);
     status = status || !metrics ? status : rw_metrics_server_open(cli, metrics, &c.metrics);
-    status = status ? status : rw_cli_mirror_open(&c, rw_cli_string(cli, "from", NULL));
+    status = status ? status : rw_cli_mirror_open(&c, rw_cli_string(cli, "from", NULL), arena);
     status = status ? status : make_rounds(cli, &c);
     rw_cli_mirror_close(&c);
     return status;
@@ -41,7 +43,7 @@ static const struct rw_option options[] = {
     {"acls", 0, RW_OPT_FLAG, NULL, "add the source's ACLs; none is ever removed", NULL},
     {"replicas", 'r', RW_OPT_INT, "N", "of each new topic; default: as at the source", NULL},
     {"metrics", 0, RW_OPT_STRING, "HOST:PORT", "answer GET /metrics there, for Prometheus", NULL},
-    {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be mirrored", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "only show the plan, and check permissions and formats", NULL},
     {0}};
 
 static const struct rw_example examples[] = {
@@ -64,10 +66,10 @@ const struct rw_command rw_cmd_cluster_mirror = {
         "It keeps no state of its own, so it may be killed at any time, and two may run at "
         "once. After it has reached both clusters, it names each fault and tries again.\n"
         "\n"
-        "A partition is stopped if the source was truncated or made anew, or has removed "
-        "records or tombstones that the copy lacks. The positions of all groups then wait. A "
-        "topic that this cluster has with other records is left alone; with --dry the status "
-        "is then 7.",
+        "Records that the source deletes before they are copied are skipped, with a warning. A "
+        "partition is stopped if the source was truncated or recreated, or has removed tombstones "
+        "that the copy lacks. A topic that this cluster has with other records is left alone. With "
+        "--dry, the status is 7 if a topic could not be mirrored.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_mirror,

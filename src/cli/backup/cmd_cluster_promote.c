@@ -69,6 +69,16 @@ static int show(struct rw_cli *cli, struct rw_cli_mirror *c, struct rw_promotion
     return !rc && print_partitions(cli, c, p) ? RW_EXIT_FAILED : rw_cli_restore_status(&c->run, rc);
 }
 
+static const char *choose_hint(const struct rw_mirror *m)
+{
+    if (m->is_source_gone)
+        return "run this command where the mirror runs, or name a reachable broker with --from";
+    return m->n_faults > 0
+               ? "fix that, or leave the topic out with --exclude; --force accepts missing records"
+               : "stop the source's clients, or give a longer --wait; --force accepts missing "
+                 "records";
+}
+
 static int promote(struct rw_cli *cli, struct rw_cli_mirror *c, struct rw_promotion *p)
 {
     rw_cli_note(cli, "%s%s will take writes here, and no longer follow %s", p->topics[0],
@@ -82,14 +92,11 @@ static int promote(struct rw_cli *cli, struct rw_cli_mirror *c, struct rw_promot
     int rc = rw_promotion_await(p, &c->mirror);
     rw_progress_end(&c->run.progress);
     if (!rc && p->obstacle && !p->is_source_gone && !p->is_forced)
-        return rw_cli_fail(
-            cli, RW_EXIT_FAILED,
-            c->mirror.n_faults > 0
-                ? "mend that, or name the other topics; --force promotes what is here"
-                : "stop the source's clients, or give a longer --wait; --force promotes what is "
-                  "here",
-            "nothing was promoted, because %s", p->obstacle);
+        return rw_cli_fail(cli, RW_EXIT_FAILED, choose_hint(&c->mirror),
+                           "nothing was promoted, because %s", p->obstacle);
     rc = rc ? rc : rw_promotion_measure(p, &c->mirror);
+    if (!rc)
+        rw_promotion_tell_risks(p, &c->mirror);
     rc = rc ? rc : rw_promotion_open(p, &c->mirror);
     if (rc)
         return rw_cli_restore_status(&c->run, rc);
@@ -111,7 +118,7 @@ static int run_cluster_promote(struct rw_cli *cli, struct rw_cli_client *client,
                              rw_cli_int(cli, "idle", IDLE_MS),
                              .is_forced = rw_cli_has(cli, "force")};
     struct rw_restore_args *args = &c.run.restore.args;
-    int status = rw_cli_restore_begin(&c.run, client, 0, arena);
+    int status = rw_cli_mirror_begin(&c, client, arena);
     status =
         status ? status : rw_cli_client_status(client, rw_promotion_find(&p, &c.run.admin, args));
     if (status)
@@ -123,7 +130,7 @@ static int run_cluster_promote(struct rw_cli *cli, struct rw_cli_client *client,
     args->topics = p.topics;
     args->n_topics = p.is_of_all ? 0 : p.n_topics;
     args->no_acls = true;
-    status = rw_cli_mirror_open(&c, rw_cli_string(cli, "from", p.brokers));
+    status = rw_cli_mirror_open(&c, rw_cli_string(cli, "from", p.brokers), arena);
     status = status ? status : (rw_cli_has(cli, "dry") ? show : promote)(cli, &c, &p);
     rw_cli_mirror_close(&c);
     return status;
@@ -157,9 +164,10 @@ const struct rw_command rw_cmd_cluster_promote = {
         "them. Stop their clients at the source first, and start them anew here afterwards. A "
         "mirror that still runs leaves these topics alone, and ends if it has no others.\n"
         "\n"
-        "If the source stays in use or a partition is stopped, nothing is promoted. If the "
-        "source does not answer, or with --force, the topics are promoted as they are. The "
-        "status is then 7, and the table shows where each partition ends.",
+        "If the source stays in use or a partition is stopped, nothing is promoted. If none of its "
+        "brokers responds and no copy grows, or with --force, the topics are promoted as they are. "
+        "The status is then 7, the table shows where each partition ends, and warnings name the "
+        "groups at risk. The mirror's --exclude applies here too.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_promote,

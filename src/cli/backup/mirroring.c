@@ -2,6 +2,7 @@
 #include "cli/backup/mirroring.h"
 
 #include <unistd.h>
+#include "backup/mirror/name_list.h"
 #include "base/human.h"
 #include "logger/process.h"
 #include "os/dial.h"
@@ -73,7 +74,24 @@ static bool start_lanes(struct rw_cli_mirror *c, const char *brokers)
     return true;
 }
 
-int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers)
+int rw_cli_mirror_begin(struct rw_cli_mirror *c, struct rw_cli_client *client,
+                        struct rw_arena *arena)
+{
+    struct rw_cli *cli = client->cli;
+    struct rw_restore_args *args = &c->run.restore.args;
+    const int status = rw_cli_restore_begin(&c->run, client, 0, arena);
+    for (int i = 0; !status && i < rw_cli_count(cli, "exclude"); i++) {
+        if (args->n_topics > 0)
+            return rw_cli_usage(cli, "either name topics, or use --exclude");
+        args->excluded = rw_name_list_join(
+            rw_str(args->excluded), rw_str(rw_cli_list(cli, "exclude", i)), INT32_MAX, arena);
+        if (!args->excluded)
+            return rw_cli_out_of_memory(cli);
+    }
+    return status;
+}
+
+int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers, struct rw_arena *arena)
 {
     struct rw_cli_client *client = c->run.client;
     struct rw_cli *cli = client->cli;
@@ -87,6 +105,11 @@ int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers)
         return rw_cli_usage(cli, "--from has to name brokers of the source");
     if (rw_cluster_check_addresses(brokers, &client->err))
         return rw_cli_usage(cli, "--from: %s", client->err.text);
+    c->mirror.from = brokers;
+    const int rc =
+        rw_mirror_recall_brokers(&c->run.admin, &c->run.restore.args, brokers, arena, &brokers);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
     if (!make_client(c, &c->source, brokers, c->source_security))
         return rw_cli_out_of_memory(cli);
     c->mirror.caller = &c->run.caller;

@@ -11,6 +11,7 @@
 #define RW_OPTIONS_OF_MIRROR                                                                       \
     {"from-config", 0, RW_OPT_STRING, "FILE", "the source's login and TLS, as --command-config",   \
      "file"},                                                                                      \
+        {"exclude", 0, RW_OPT_LIST, "PATTERN", "leave out these topics, as in 'test-*'", NULL},    \
         {"no-groups", 0, RW_OPT_FLAG, NULL, "leave groups and queues out", NULL},                  \
     {                                                                                              \
         "no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL                          \
@@ -22,7 +23,7 @@ struct rw_mirror_client {
     struct rw_admin admin;
 };
 
-/* Zero it, call rw_cli_restore_begin() for `run`, and do not move it. */
+/* Zero it, call rw_cli_mirror_begin(), and do not move it. */
 struct rw_cli_mirror {
     struct rw_cli_restore run;
     struct rw_mirror mirror;
@@ -37,7 +38,11 @@ struct rw_cli_mirror {
     char unit[80]; /* of the progress */
 };
 
-/* Connects to nothing yet. brokers NULL: those of --from-config. Returns an exit code. */
-int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers);
+/* Reads which topics are wanted. Returns an exit code. */
+int rw_cli_mirror_begin(struct rw_cli_mirror *c, struct rw_cli_client *client,
+                        struct rw_arena *arena);
+/* Does not connect to the source yet. brokers NULL: those of --from-config. Returns an exit code.
+ */
+int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers, struct rw_arena *arena);
 /* Also after a failure, or without rw_cli_mirror_open(). */
 void rw_cli_mirror_close(struct rw_cli_mirror *c);

@@ -9,6 +9,7 @@ foreach name : [
   'plan',
   'comparison',
   'transcript',
+  'name_list',
 ]
   test('backup/' + name, executable('test_backup_' + name, 'test_' + name + '.c',
     dependencies: [backup, sim, dep_cmocka, test_support]))

@@ -41,3 +41,4 @@ mirror=$!
 eventually has_all
 run 'cluster promote'
 wait_for "$mirror"
+echo 'the topic is open again' | rollway -b k1:9092 produce orders

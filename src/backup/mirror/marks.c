@@ -1,0 +1,111 @@
+/* What a mirror records in the settings of its copies, for the promotion and for its own restart:
+ * the source's brokers, and the excluded topics. */
+#include "backup/mirror/round.h"
+
+#include "backup/mirror/name_list.h"
+#include "client/admin/configure.h"
+
+enum { BROKERS_MAX = 50 }; /* twice as many addresses still fit into a setting */
+
+/* Kafka lists its brokers in random order, and each round has to choose the same ones. */
+static bool is_recorded(const struct rw_cluster *c, const struct rw_node *node)
+{
+    int rank = 0;
+    for (int i = 0; i < c->n_nodes; i++)
+        rank += c->nodes[i].id < node->id;
+    return rank < BROKERS_MAX;
+}
+
+const char *rw_round_list_brokers(struct rw_mirror *m)
+{
+    const struct rw_cluster *source = m->source.cluster;
+    struct rw_buf live = {0};
+    for (int i = 0; i < source->n_nodes; i++) {
+        const struct rw_node *n = &source->nodes[i];
+        if (is_recorded(source, n))
+            rw_buf_printf(&live, strchr(n->host, ':') ? "[%s]:%d," : "%s:%d,", n->host, n->port);
+    }
+    const struct rw_str text = rw_str(rw_buf_cstr(&live));
+    const char *all = live.failed ? NULL
+                                  : rw_name_list_join(rw_str(m->from), text, BROKERS_MAX,
+                                                      &m->round->restore.arena);
+    rw_buf_deinit(&live);
+    return all;
+}
+
+/* Some earlier addresses stay: a broker may be down, or a second mirror may use another listener.
+ */
+static int store_brokers(struct rw_mirror *m, struct rw_setting_change *changes)
+{
+    struct rw_restore *r = &m->round->restore;
+    const struct rw_str live = rw_str(r->saved.brokers);
+    const int n_earlier = (int)rw_min(2 * (int64_t)m->source.cluster->n_nodes + 4, BROKERS_MAX);
+    int32_t n = 0;
+    RW_LIST_EACH (it, &m->all_followed) {
+        const struct rw_followed *f = rw_followed_of(it);
+        const struct rw_str stored = rw_known_own(f->planned->is->settings, RW_MIRROR_SOURCE_KEY);
+        if (rw_name_list_covers(stored, live))
+            continue;
+        const char *all = rw_name_list_join(live, stored, n_earlier, &r->arena);
+        if (!all)
+            return rw_restore_no_memory(r);
+        changes[n++] = rw_setting_becomes(RW_OF_TOPIC(f->topic), RW_STR_LIT(RW_MIRROR_SOURCE_KEY),
+                                          rw_str(all));
+    }
+    return rw_admin_apply_changes(&m->target, changes, n, &r->arena);
+}
+
+/* Once for each topic, or two mirrors with different patterns would overwrite each other forever.
+ */
+static int store_patterns(struct rw_mirror *m, struct rw_setting_change *changes)
+{
+    const struct rw_str patterns = rw_str(m->args.excluded);
+    int32_t n = 0;
+    RW_LIST_EACH (it, &m->all_followed) {
+        const struct rw_followed *f = rw_followed_of(it);
+        const struct rw_str stored = rw_known_own(f->planned->is->settings, RW_MIRROR_EXCLUDE_KEY);
+        if (!f->has_patterns && rw_text_compare(stored, patterns) != 0)
+            changes[n++] = rw_setting_becomes(RW_OF_TOPIC(f->topic),
+                                              RW_STR_LIT(RW_MIRROR_EXCLUDE_KEY), patterns);
+    }
+    const int rc = rw_admin_apply_changes(&m->target, changes, n, &m->round->restore.arena);
+    if (rc && m->target.err->kafka != RW_KERR_INVALID_CONFIG)
+        return rc;
+    if (rc)
+        rw_admin_tell(&m->target, "warning: this cluster's version cannot record --exclude, so "
+                                  "pass it to rollway cluster promote too");
+    RW_LIST_EACH (it, &m->all_followed)
+        rw_followed_of(it)->has_patterns = true;
+    return RW_OK;
+}
+
+int rw_round_store_marks(struct rw_mirror *m)
+{
+    struct rw_restore *r = &m->round->restore;
+    if (m->promotes)
+        return RW_OK;
+    struct rw_setting_change *changes = rw_restore_array(r, m->followed.n, sizeof(*changes));
+    if (!changes)
+        return rw_restore_no_memory(r);
+    const int rc = store_brokers(m, changes);
+    return rc || m->args.n_topics > 0 ? rc : store_patterns(m, changes);
+}
+
+int rw_mirror_recall_brokers(struct rw_admin *a, const struct rw_restore_args *args,
+                             const char *from, struct rw_arena *arena, const char **ret_brokers)
+{
+    struct rw_arena scratch = {0};
+    struct rw_seen_topics here = {0};
+    const char *all = from;
+    int rc = rw_seen_topics_ask(a, args, NULL, &scratch, &here);
+    for (size_t i = 0; !rc && i < here.n; i++) {
+        const struct rw_str stored = rw_known_own(here.at[i].settings, RW_MIRROR_SOURCE_KEY);
+        if (rw_name_list_covers(stored, rw_str(from)) && !rw_name_list_covers(rw_str(all), stored))
+            all = rw_name_list_join(rw_str(all), stored, BROKERS_MAX, arena);
+        rc = all ? RW_OK : rw_client_no_memory(a->err);
+    }
+    rw_arena_deinit(&scratch);
+    if (!rc)
+        *ret_brokers = all;
+    return rc;
+}
