@@ -4,6 +4,7 @@ recipes.py ROLLWAY. It needs `collector` and `fluent-bit` on PATH. Run by script
 import base64
 import collections
 import datetime
+import glob
 import json
 import os
 import re
@@ -58,6 +59,7 @@ def recipe(first_words, node):
 
 
 def fluent_bit(node, output):
+    need("fluent-bit")
     config = recipe("[INPUT]", node) + recipe("[OUTPUT]\n    Name " + output, node)
     return ["fluent-bit", "-c", write_file(here("config"), config)]
 
@@ -65,6 +67,15 @@ def fluent_bit(node, output):
 def collector(node, exporter, codec):
     config = recipe("receivers:", node).replace("otlp_http", exporter).replace("gzip", codec)
     return ["collector", "--config", write_file(here("config"), config)]
+
+
+def syslog_ng(node):
+    usr = TOP + "/.cache/shippers/usr"
+    libraries = ":".join(glob.glob(usr + "/lib/*") + glob.glob(usr + "/../lib/*"))
+    return ["env", "LD_LIBRARY_PATH=" + libraries, usr + "/sbin/syslog-ng", "-F", "--no-caps",
+            "--module-path", *glob.glob(usr + "/lib/syslog-ng/[0-9]*"),
+            "-f", write_file(here("config"), recipe("@version", node)),
+            "-R", here("persist"), "-p", here("pid"), "-c", here("control")]
 
 
 def search(node, query):
@@ -76,6 +87,7 @@ def search(node, query):
         return [row for row in map(json.loads, response) if row["type"] not in ("heartbeat", "end")]
 
 
+@scenario("syslog-ng: http", syslog_ng, 20)
 @scenario("Fluent Bit: http", fluent_bit, 20, "http")
 @scenario("Fluent Bit: es", fluent_bit, 20, "es")
 @scenario("Collector: OTLP/HTTP", collector, 1100, "otlp_http", "gzip")
@@ -83,7 +95,6 @@ def search(node, query):
 @scenario("Collector: gRPC with snappy", collector, 1100, "otlp_grpc", "snappy")
 @scenario("Collector: gRPC without compression", collector, 1100, "otlp_grpc", "none")
 def _(shipper, padding, *settings):
-    need(shipper.__name__.replace("_", "-"))
     options.secured = True
     c = Cluster(voters=3, rollway_http_ingest="on", rollway_http_search="on",
                 rollway_http_ssl="true", sasl_enabled_mechanisms="SCRAM-SHA-512")
