@@ -100,10 +100,10 @@ def _():
 
     with GrpcBroker("rollway.memory.bytes=256m", LIMITS[1]) as b, contextlib.ExitStack() as stack:
         stack.callback(done.set)
-        held = b.rpc.channel.stream_unary(EXPORT).future(unfinished())
-        until(lambda: b.metric("rollway_rpc_memory") >= 20 << 20, "the message is not held")
-        fails("UNAVAILABLE", "try again", b.rpc.raw, path=EXPORT, data=bytes(1 << 20))
-        held.cancel()
+        calls = [b.rpc.channel.stream_unary(EXPORT).future(unfinished()) for _ in range(2)]
+        failed = until(lambda: [call for call in calls if call.done()], "both messages are held")
+        same("UNAVAILABLE", failed[0].code().name)
+        assert "memory" in failed[0].details(), failed[0].details()
 
 
 main()

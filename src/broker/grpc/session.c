@@ -83,11 +83,9 @@ static void submit_plain_reply(struct stream *st, enum rw_rpc_status status, con
     (void)snprintf(http, sizeof(http), "%d", rw_grpc_export_http_status(status));
     const char *type =
         status ? rw_grpc_export_error(reply, st->is_protobuf, why) : st->request->reply_type;
-    if (!status) {
-        const struct rw_slice out = rw_rpc_output(st->call);
-        RW_ASSERT(out.n >= RW_RPC_PREFIX);
+    const struct rw_slice out = status ? (struct rw_slice){0} : rw_rpc_output(st->call);
+    if (out.n > RW_RPC_PREFIX)
         rw_buf_add(reply, out.p + RW_RPC_PREFIX, out.n - RW_RPC_PREFIX);
-    }
     const nghttp2_nv all[] = {header(":status", http), header("content-type", type),
                               header("retry-after", "1")};
     const nghttp2_data_provider data = {.source.ptr = reply, .read_callback = offer_plain_reply};
