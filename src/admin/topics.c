@@ -49,6 +49,14 @@ struct rw_admin_request rw_build_delete_topics(struct rw_arena *arena, const str
     return rw_admin_request(arena, RW_API_DELETE_TOPICS, 5, m.topic_names ? &m : NULL, n);
 }
 
+struct rw_admin_request rw_build_delete_topic_by_id(struct rw_arena *arena, struct rw_uuid id)
+{
+    const struct rw_delete_topics_request_topic topic = {RW_STR_NULL, id};
+    const struct rw_delete_topics_request m = {1, rw_admin_copy(arena, &topic, 1, sizeof(topic)),
+                                               .timeout_ms = RW_ADMIN_ANSWER_MS};
+    return rw_admin_request(arena, RW_API_DELETE_TOPICS, 6, m.topics ? &m : NULL, 1);
+}
+
 struct rw_admin_request rw_build_delete_records(struct rw_arena *arena,
                                                 const struct rw_admin_partition *list, int32_t n)
 {

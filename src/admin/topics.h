@@ -20,6 +20,7 @@ struct rw_admin_request rw_build_add_partitions(struct rw_arena *arena,
                                                 bool is_dry);
 struct rw_admin_request rw_build_delete_topics(struct rw_arena *arena, const struct rw_str *names,
                                                int32_t n);
+struct rw_admin_request rw_build_delete_topic_by_id(struct rw_arena *arena, struct rw_uuid id);
 /* For their leader: each is to start at its offset; -1 is the high watermark. */
 struct rw_admin_request rw_build_delete_records(struct rw_arena *arena,
                                                 const struct rw_admin_partition *list, int32_t n);

@@ -17,8 +17,6 @@
 #include "client/admin/configure.h"
 #include "client/admin/one_topic.h"
 
-enum { DELETE_BY_TOPIC_ID = 6 };
-
 /* ---- the copies ---- */
 
 static int describe_copy(struct rw_restore *r, const char *topic, int number,
@@ -178,12 +176,8 @@ static void await_deletion(struct rw_admin *a, const struct rw_present_topic *t,
 static int delete_topic(struct rw_restore *r, const struct rw_present_topic *t)
 {
     struct rw_admin *a = r->caller->admin;
-    struct rw_delete_topics_request_topic topic = {RW_STR_NULL, t->id};
-    const struct rw_delete_topics_request m = {1, &topic, .timeout_ms = RW_ADMIN_ANSWER_MS};
-    const int rc = rw_admin_demand(
-        a, RW_CONTROLLER,
-        rw_admin_request(&r->arena, RW_API_DELETE_TOPICS, DELETE_BY_TOPIC_ID, &m, 1), t->name,
-        NULL);
+    const int rc = rw_admin_demand(a, RW_CONTROLLER, rw_build_delete_topic_by_id(&r->arena, t->id),
+                                   t->name, NULL);
     return rc && a->err->kafka != RW_KERR_UNKNOWN_TOPIC_ID ? rc : RW_OK;
 }
 
