@@ -49,7 +49,7 @@ NOT_IN_LONG = (
     *(f"threads broker/{name}" for name in (
         "address", "backlogs", "backup_meanwhile", "bad_clients", "configuration", "damage",
         "generations", "inventory", "many_partitions", "metadata_damage", "recovery", "restoring",
-        "settings", "storage", "topics")),
+        "restore_in_use", "settings", "storage", "topics")),
 )
 
 Jobs = Callable[[Build], list[Job]]
