@@ -91,7 +91,11 @@ static int open_generation(struct command *c)
     c->history = (struct rw_backup_history){&c->place.copy, .path = path};
     int status = rw_generations_find(&c->place, &c->history.all);
     status = status ? status : rw_generation_choose(c->cli, &c->history.all, &index);
-    if (!status && !rw_cli_has(c->cli, "generation") && !rw_cli_has(c->cli, "at") &&
+    if (status)
+        return status;
+    const size_t pinned = index; /* before the cluster can delay the command */
+    rw_backup_pin(path, &c->history.all.at[pinned]);
+    if (!rw_cli_has(c->cli, "generation") && !rw_cli_has(c->cli, "at") &&
         !c->run.restore.args.only_repairs)
         status = follow_topics(c, &index);
     if (status)
@@ -99,7 +103,8 @@ static int open_generation(struct command *c)
     s->history = &c->history;
     s->index = index;
     const struct rw_generation *name = &c->history.all.at[index];
-    rw_backup_pin(path, name);
+    if (index != pinned)
+        rw_backup_pin(path, name);
     int rc = rw_generation_load(&c->place.copy, path, name, &s->generation);
     if (rc)
         return rw_backup_place_fail(&c->place, name->id, rc);
