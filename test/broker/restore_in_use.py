@@ -110,6 +110,18 @@ def _():
         check_restored(cluster)
 
 
+@scenario("backups continue after a restore has masked the records")
+def _():
+    b = Broker(*FEW)
+    b.create("t")
+    b.write("t", ["password=secret"])
+    b.configure("t", rollway_mask_fields="password")
+    b.rollway("cluster", "backup", "backup")
+    b.delete("t")
+    restore(b)
+    b.rollway("cluster", "backup", "backup")
+
+
 @scenario("declared settings do not open a topic that is being restored, and apply afterwards")
 def _():
     b = delete_after_backup(Broker(*FEW))

@@ -9,6 +9,8 @@
  */
 #include "backup/create/cluster.h"
 
+#include "admin/restoring.h"
+#include "backup/ask.h"
 #include "backup/create/decide.h"
 #include "backup/kafka.h"
 #include "backup/origin.h"
@@ -18,6 +20,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/text.h"
+#include "meta/masking.h"
 
 enum { TAIL_OFFSETS = 4 }; /* markers may follow the last committed record */
 
@@ -99,6 +102,23 @@ static int find_sample(struct rw_partition_reader *r, struct rw_sample_facts *s)
     return rc >= 0 || rc == RW_E_RANGE || rc == RW_E_CORRUPT || rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
 
+/* A restore applies the topic's masks, which may be newer than the saved records. */
+static bool was_restored_with_masks(struct rw_cluster_copy *c, const char *topic,
+                                    const struct rw_backup_log *log)
+{
+    const struct rw_describe_configs_response_resource *all = NULL;
+    struct rw_arena arena = {0};
+    char id[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(log->topic_id, id);
+    const bool result =
+        !rw_backup_describe_settings(c->admin, RW_ANY_NODE, RW_OF_TOPIC(topic), &arena, &all) &&
+        rw_text_begins(rw_settings_value(all, RW_RESTORE_ORIGIN_KEY), id) &&
+        (rw_settings_value(all, RW_MASK_FIELDS_KEY).n > 0 ||
+         rw_settings_value(all, RW_MASK_PATTERNS_KEY).n > 0);
+    rw_arena_deinit(&arena);
+    return result;
+}
+
 static int compare_with(struct rw_cluster_copy *c, const struct rw_backup_log *log,
                         struct rw_partition_reader *r, enum rw_likeness *ret)
 {
@@ -115,6 +135,9 @@ static int compare_with(struct rw_cluster_copy *c, const struct rw_backup_log *l
             return rc;
     }
     *ret = rw_decide_likeness(&s);
+    if (*ret == RW_RECORD_DIFFERS && s.found.offset >= 0 &&
+        was_restored_with_masks(c, r->topic, log))
+        *ret = RW_RECORD_IS_UNKNOWN;
     return RW_OK;
 }
 
