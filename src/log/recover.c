@@ -472,6 +472,18 @@ static bool are_epochs_in_doubt(const struct recovery *r, int64_t from)
            (r->verdict.must_confirm_epochs || (must_ascend && r->log->epochs.went_back));
 }
 
+/* No CRC covers a batch's epoch, so a verified checkpoint prevails for the offsets that it has. */
+static int overlay_epochs(struct rw_epochs *from_batches, const struct rw_epochs *checkpoint)
+{
+    if (from_batches->went_back)
+        rw_epochs_clear(from_batches);
+    rw_epochs_truncate_end(from_batches, checkpoint->at[0].start);
+    const int rc = rw_epochs_reserve(from_batches, checkpoint->n);
+    for (size_t i = 0; i < checkpoint->n && !rc; i++)
+        rw_epochs_assign(from_batches, checkpoint->at[i].epoch, checkpoint->at[i].start);
+    return rc;
+}
+
 static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
     int rc = load_listing(log, args, r);
@@ -515,14 +527,21 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
     /* The file may not know the epochs of the last batches, and they are gone. */
     rw_epochs_truncate_end(&log->epochs, atomic_load(&log->end));
     /* The start had moved on when they were written, and a crash brought it back. */
-    if (!args->clean && log->epochs.n && log->epochs.at[0].start > atomic_load(&log->start))
+    struct rw_epochs checkpoint = {0};
+    if (!args->clean && log->epochs.n && log->epochs.at[0].start > atomic_load(&log->start)) {
+        checkpoint = log->epochs;
+        rw_epochs_init(&log->epochs);
         rw_epochs_clear(&log->epochs);
+    }
     rc = drop_outdated_snapshots(log, known);
     int64_t epochs_from = log->epochs.n && has_epochs ? epochs_known : 0;
     if (args->clean && has_epochs)
         epochs_from = INT64_MAX;
     if (!rc)
         rc = rw_log_load_producers(log, epochs_from, &r->point);
+    if (!rc && is_cache_true && checkpoint.n)
+        rc = overlay_epochs(&log->epochs, &checkpoint);
+    rw_epochs_deinit(&checkpoint);
     if (!rc && log->is_replica && has_damage_between_epochs(log, epochs_from))
         rc = rw_log_demand_copy(log);
     log->may_checkpoint_lag = r->verdict.may_checkpoint_lag && !log->epochs.went_back;
@@ -530,6 +549,10 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_check_read_epochs(log, r->epochs_crc);
     if (!rc && r->verdict.must_confirm_end)
         rc = rw_log_check_last_offset(log);
+    /* The checkpoint could not be written, as on a full disk. The scrubber is about to store these
+     * very epochs, and a reader that comes first must get them too. */
+    log->epochs_were_vouched = log->is_served && !log->is_suspect && has_epochs &&
+                               r->evidence.manifest_state == RW_FILE_READABLE;
     /* Nothing vouches for it now, so an open before the next flush would believe it. */
     return rc || !has_lost_epochs ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
 }

@@ -210,6 +210,40 @@ static void a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space(void
     log_test_deinit(&r.t);
 }
 
+static void a_wrong_epoch_is_corrected_at_the_first_read_after_a_full_disk(void **state)
+{
+    (void)state;
+    struct replica r;
+    fill(&r, RECORDS);
+    copy_batch(&r, end_of(&r), epoch_of(BATCHES));
+    copy_batch(&r, end_of(&r) + RECORDS, epoch_of(BATCHES + 1));
+    rw_sim_disk_set_capacity(r.t.disk, 1);
+    assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+    log_test_close(&r.t, false);
+    rw_sim_disk_set_capacity(r.t.disk, 0);
+    flip(&r, 1, EPOCH_AT + 3, 4);
+    open_replica(&r, false, end_of(&r));
+    assert_int_equal(read_batches(&r), BATCHES + 2);
+    log_test_deinit(&r.t);
+}
+
+static void a_wrong_epoch_is_corrected_after_a_crash_has_undone_a_trim(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (int batch = 1; batch < BATCHES; batch++) {
+        fill(&r, RECORDS);
+        assert_int_equal(rw_log_trim(r.t.log, RECORDS), RW_OK);
+        copy_batch(&r, end_of(&r), epoch_of(BATCHES));
+        assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+        log_test_close(&r.t, false);
+        flip(&r, batch, EPOCH_AT + 3, 4);
+        open_replica(&r, false, end_of(&r));
+        assert_int_equal(read_batches(&r), BATCHES + 1);
+        log_test_deinit(&r.t);
+    }
+}
+
 static void a_wrong_epoch_does_not_get_into_the_cache_after_a_crash(void **state)
 {
     (void)state;
@@ -871,6 +905,8 @@ int main(void)
         cmocka_unit_test(a_patch_goes_beyond_an_intact_batch_whose_offsets_the_next_one_claims),
         cmocka_unit_test(a_wrong_epoch_is_corrected_or_cut_and_never_read),
         cmocka_unit_test(a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space),
+        cmocka_unit_test(a_wrong_epoch_is_corrected_at_the_first_read_after_a_full_disk),
+        cmocka_unit_test(a_wrong_epoch_is_corrected_after_a_crash_has_undone_a_trim),
         cmocka_unit_test(a_wrong_epoch_does_not_get_into_the_cache_after_a_crash),
         cmocka_unit_test(a_wrong_offset_is_never_read),
         cmocka_unit_test(a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size),
