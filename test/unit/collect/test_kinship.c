@@ -198,7 +198,7 @@ static void a_second_workers_log_with_the_same_banner_is_read_whole(void **state
     struct world w;
     (void)state;
     generate(&w, 0);
-    w.old.mark = mark_at(&w.old_text, 2 * LINE_BYTES);
+    w.old.mark = mark_at(&w.old_text, 2UL * LINE_BYTES);
     snprintf(w.path, sizeof(w.path), "/var/shop/worker-1.log");
     w.old.path = w.old.log = w.path;
     w.found.path = w.found.log = "/var/shop/worker-2.log";
