@@ -2,6 +2,7 @@
 under a supervisor does."""
 
 import contextlib
+import threading
 import time
 from dataclasses import dataclass, field
 
@@ -20,10 +21,12 @@ class Topic:
     is_compacted: bool = False
     has_lines: bool = False
     has_schemas: bool = False
+    expires: bool = False
     is_derived: bool = False  # its actor judges it, and the ledger does not
     stands_alone: bool = True  # no other topic has to agree with it, so it may lose records alone
     polls: list = field(default_factory=list)
     absences: list = field(default_factory=list)  # spans from its deletion until it is back
+    settings_lock: object = field(default_factory=threading.Lock)  # AlterConfigs replaces all
 
 
 class Actor:
@@ -123,14 +126,6 @@ class Actor:
 
     def any_node(self):
         return self.rng.choice(self.w.cluster.nodes)
-
-    def records_among(self, messages):
-        """A consumer's errors go into the story, since one of them may explain a stall."""
-        for message in messages:
-            if message.error():
-                self.w.tell(str(message.error()))
-            else:
-                yield message
 
     def client_settings(self):
         return {"bootstrap.servers": self.w.cluster.bootstrap, "client.id": self.name, **EAGER,

@@ -15,6 +15,8 @@ WEEK_MS = "604800000"
 def records(w, check, what, topic, stored, moment=None, unjudged_keys=()):
     if w.topics[topic].is_derived:
         return
+    w.find(check, what + " has altered records", w.ledger.altered(topic, stored))
+    w.find(check, what + " has trimmed records", w.ledger.returned(topic, stored, moment))
     if w.topics[topic].is_compacted:
         latest = {record.key: record.id for record in stored}
         entries = [entry for entry in w.ledger.records[topic] if entry.key not in unjudged_keys]

@@ -13,7 +13,8 @@ from rows import Row
 NEVER = math.inf
 CLUSTER = "the cluster"  # stands for the topic in settings that belong to none
 
-Stored = collections.namedtuple("Stored", "partition offset key id value")
+Stored = collections.namedtuple("Stored", "partition offset key id value timestamp headers",
+                                defaults=(None, None))
 
 
 @dataclass
@@ -29,6 +30,7 @@ class Entry:
     sent: float = field(default_factory=time.time)
     stored: float = NEVER  # from when on the cluster is known to have had it
     is_promised: bool = False  # a sender with a spool promises a line before it is stored
+    content: dict = field(default_factory=dict)  # the fields of Stored that its sender knows
 
     def acknowledge(self, offset=None):
         self.offset, self.stored, self.is_promised = offset, time.time(), True
@@ -62,10 +64,24 @@ class Excuse(Span):
     topic: str = None
     safe_before: float = -NEVER
     ids: set = None  # if it covers only these
+    cold_ends: dict = field(default_factory=dict)  # by partition: the bucket has what lies below
+    cold_trims: list = field(default_factory=list)  # the entries of trims that the bucket has
 
     def covers(self, entry):
+        if entry.offset is not None and entry.offset < self.cold_ends.get(entry.partition, 0):
+            return False
         return (entry.topic == self.topic and entry.sent < self.ended
+                and entry not in self.cold_trims
                 and entry.stored >= self.safe_before and (self.ids is None or entry.id in self.ids))
+
+
+@dataclass
+class Expiry(Excuse):
+    seconds: float = NEVER
+
+    def covers(self, entry):
+        return (entry.topic == self.topic and "timestamp" in entry.content
+                and entry.sent < time.time() - self.seconds)
 
 
 class Ledger:
@@ -73,6 +89,7 @@ class Ledger:
         self.records = collections.defaultdict(list)  # by topic
         self.settings = collections.defaultdict(list)
         self.losses, self.repeats, self.backups = [], [], []
+        self.trims = []  # (the Entry of the command, the records that it has deleted)
         self.blanks = []  # (topic, the span in which a new, empty topic stood in its place)
         self.used = collections.defaultdict(set)  # the ids that each row has excused
         self.numbers = itertools.count()
@@ -158,6 +175,17 @@ class Ledger:
             events.append({"op": "final", "type": "ok", "log": log, "records": records})
         return [f"{a.kind}: {a.detail}" for a in history.check(events)
                 if a.kind != "duplicate" or a.detail.split()[0] not in repeated]
+
+    def altered(self, topic, stored):
+        sent = {entry.id: entry.content for entry in self.records[topic][:]}
+        return [f"{r.id} has the {name} {getattr(r, name)!r}, not {value!r}" for r in stored
+                for name, value in sent.get(r.id, {}).items() if getattr(r, name) != value]
+
+    def returned(self, topic, stored, moment=None):
+        """Trimmed records. A trim can be lost with its topic, just as a write can."""
+        gone = {record[:4] for trim, records in self.trims
+                if trim.topic == topic and self.is_due(trim, moment) for record in records}
+        return [record[:4] for record in stored if record[:4] in gone]
 
     def has_raced(self, entry, entries, values):
         """Whether the key's value is from another sender, who was still waiting for an answer."""

@@ -10,7 +10,6 @@ from actor import Actor, Topic
 from commands import WITH_PARENT
 from kit import PATIENCE, here, spawn
 from ledger import NEVER, Span
-from world import SECRET
 
 MASK = "rollway.mask.fields"
 
@@ -19,9 +18,10 @@ def topic_of_lines(actor):
     return Topic(actor, settings={"rollway.search": "on", MASK: "password"}, has_lines=True)
 
 
-def line(rng, entry, **more):
-    level = "error" if rng.random() < 0.03 else "info"
-    return json.dumps({"id": entry.id, "level": level, "password": SECRET, **more}) + "\n"
+def line(actor, entry, **more):
+    level = "error" if actor.rng.random() < 0.03 else "info"
+    password = actor.w.secret_in_lines()
+    return json.dumps({"id": entry.id, "level": level, "password": password, **more}) + "\n"
 
 
 class Host:
@@ -39,7 +39,7 @@ class Host:
 
     def next_line(self):
         self.entries.append(self.w.ledger.send(self.actor.topic, is_promised=True))
-        return line(self.actor.rng, self.entries[-1])
+        return line(self.actor, self.entries[-1])
 
     def has_delivered(self):
         return any(entry.stored < NEVER for entry in self.entries)

@@ -16,6 +16,7 @@ from commands import WITH_PARENT
 from kit import Cluster, arguments, options, parse, play
 from ledger import Span
 from plan import Plan, modules
+from rows import Row
 from visitor import Visitor
 from world import World
 
@@ -83,6 +84,7 @@ def begin(w):
     w.actors = [actor for module in (producer, group, queue, shipper, searches, guest)
                 for actor in module.cast(w)]
     w.actors.remove(w.topics.pop("archive").actor)  # it waits for the end of a seed's events
+    w.ledger.may_lose(Row.RETENTION, "orders", ids=set())  # it may overtake the stalled group
     for name in w.topics:
         runbook.create(w, name)
     visitors = [Visitor(w, name, module) for name, module in modules("visitors").items()

@@ -30,6 +30,7 @@ class Plan:
         self.backs_up_to_bucket = rng.random() < 0.2
         self.rounds = rounds or [self.choose(rng, number) for number in range(ROUNDS)]
         self.has_many_cores = seed % 2 == 1
+        self.creates_topics = seed % 4 != 0  # as brokers do by default
 
     def random(self, *purpose):
         return random.Random(repr((self.seed, purpose)))

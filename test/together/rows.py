@@ -9,6 +9,7 @@ class Row(enum.Enum):
     DAMAGED = "Stored bytes are damaged."
     ALL_DISKS = "All disks are gone."
     DELETED = "A topic is deleted by mistake."
+    RETENTION = "retention.ms (7 days by default), retention.bytes"
     NAMED = "rollway topic delete, topic trim, log truncate"
     LOST_SPOOL = "a program whose spool is put back to a snapshot"
     HTTP_REPEAT = "A shipper repeats an HTTP request."
@@ -30,8 +31,6 @@ SHOWN = {
     "One disk, machine or zone is gone for good.":
         ("cluster/replicas.py", "a broker with a new disk leads nothing"),
     "Two are gone for good.": SURVIVOR,
-    "retention.ms (7 days by default), retention.bytes":
-        ("broker/retention.py", "no larger than retention.bytes says"),
     "rollway.pressure.retention.ms":
         ("cluster/early_deletion.py", "the oldest segments of marked topics go"),
     "cleanup.policy=compact": ("broker/compaction.py", "the latest value of each key stays"),

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from kit import TOP, Broker, Cluster, batch, free_port, here, main, same, scenario, until, values
 from kit.collector import Collector, append
-from ledger import Backup, Ledger, Span, Stored
+from ledger import Backup, Entry, Ledger, Span, Stored
 from rows import SHOWN, Row
 
 
@@ -49,6 +49,18 @@ def _():
     same([0, 2], wrong(ledger, []))
     same([1, 7], wrong(ledger, [0, 1, 1, 2, 7]), "twice, and never sent")
     same([0, 1], wrong(ledger, [], Span(3.6, 3.7)), "in a backup from before the loss")
+
+
+@scenario("altered records, trimmed ones that return and lost ones that the bucket has are faults")
+def _():
+    ledger, record = three_records(content={"timestamp": 1}), Stored(0, 0, None, "t_0", "", 2)
+    same(["t_0 has the timestamp 2, not 1"], ledger.altered("t", [record]))
+    ledger.trims.append((Entry("t", "trim", sent=6, stored=6, is_promised=True), [record]))
+    same([record[:4]], ledger.returned("t", [record]))
+    for offset, entry in enumerate(ledger.records["t"]):
+        entry.offset = offset
+    ledger.may_lose(Row.ALL_DISKS, "t", cold_ends={0: 2})
+    same(([], [0, 1]), (ledger.returned("t", [record]), wrong(ledger, [])))
 
 
 @scenario("leave to repeat a record is no leave to lose it")

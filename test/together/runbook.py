@@ -21,11 +21,22 @@ def create(w, name, **more):
     if more:
         w.insist("topic", "create", name, "--if-not-exists", "-p", topic.partitions,
                  *(f"--config={key}={value}" for key, value in settings.items()))
+        if w.plan.creates_topics:  # a client may have been faster
+            configure(w, name, settings)
     else:  # a command for each topic would cost a tenth of the seed
         w.cluster.admin("CreateTopics", 4, again=["TOPIC_ALREADY_EXISTS"],
                         **new_topic(name, (), topic.partitions, **settings))
     for entry in entries:
         entry.acknowledge()
+
+
+def configure(w, name, settings):
+    """Gives a topic that a client has created its partitions and settings."""
+    wanted = w.topics[name].partitions
+    w.insist("topic", "alter", name, *(f"--set={key}={value}" for key, value in settings.items()))
+    until(lambda: w.demand_no_disaster() or len(w.cluster.partitions(name)) >= wanted
+          or w.run("topic", "add-partitions", name, "--total", wanted).status == 0,
+          f"{name} does not get its partitions", every=1)
 
 
 def change(w, topic, settings, *words):
@@ -42,7 +53,8 @@ def change(w, topic, settings, *words):
 
 def alter(w, topic, settings):
     words = (f"--set={key}={value}" for key, value in settings.items())
-    return change(w, topic, settings, "topic", "alter", topic, *words)
+    with w.topics[topic].settings_lock:
+        return change(w, topic, settings, "topic", "alter", topic, *words)
 
 
 @contextlib.contextmanager
@@ -55,10 +67,14 @@ def destroying(w, row, topic, safe_before):
 
 
 def delete(w, row, topic, safe_before=-NEVER):
+    def ids():
+        w.demand_no_disaster()
+        return {node.view().ids.get(topic) for node in w.cluster.nodes}
+
+    deleted = until(ids, "a node does not respond", every=0.3) - {None}
     with destroying(w, row, topic, safe_before) as loss:
         w.insist("topic", "delete", topic, "--yes", fine=(0, NOT_FOUND))
-        until(lambda: w.demand_no_disaster() or all(
-            topic not in node.topics() for node in w.cluster.nodes), f"{topic} stays", every=0.3)
+        until(lambda: not ids() & deleted, f"{topic} stays", every=0.3)
     return loss
 
 
@@ -122,18 +138,27 @@ def restore(w, *words, fine=(0,), is_slow=True):
         until(lambda: all(node.executable == w.program for node in w.cluster.nodes),
               "the upgrade does not end", 600)
     done = w.insist("cluster", "restore", "--yes", *w.backup, *words, fine=fine, is_slow=is_slow)
+    if "--replace" in words:
+        collect_namesakes(w, [topic for topic in w.topics if topic in words] or w.topics)
     for advice in re.findall(r"to add them later, run: rollway (.*)", done.err):
         w.await_nodes()
         w.insist(*advice.split())
     return done
 
 
+def collect_namesakes(w, topics):
+    """What clients wrote into a recreated topic may be missing only if --replace has kept it."""
+    for name in w.insist("topic", "list", "--plain", is_told=False).out.split():
+        topic, marker, number = name.partition(".recreated")
+        if marker and topic in topics:
+            kept = w.read_all([topic], marker + number)[topic]
+            w.find(4, f"{name} has altered records", w.ledger.altered(topic, kept))
+            w.ledger.may_lose(Row.DELETED, topic, ended=time.time(), ids={r.id for r in kept})
+
+
 def bring_back(w, topic):
     """A deleted topic, from the last generation that has it."""
-    if restore(w, topic, fine=(0, NOT_FOUND)).status and all(
-            restore(w, topic, "-g", name, fine=(0, NOT_FOUND)).status
-            for name, _ in generations(w)):
-        raise AssertionError(f"no generation has the deleted topic {topic} any more")
+    restore(w, topic, "--replace")
 
 
 def try_generation(w, name, backup, topics, is_slow=True):

@@ -1,5 +1,6 @@
 """One seed from its start to its verdict."""
 
+import base64
 import faulthandler
 import itertools
 import os
@@ -28,6 +29,8 @@ def begin(w):
             actor.start()
     time.sleep(2)
     assert runbook.back_up(w, is_slow=False).status == 0, "there is no first backup"
+    w.first_topic_ids = {name: base64.urlsafe_b64encode(topic_id).decode().rstrip("=")
+                         for name, topic_id in w.cluster[1].view().ids.items()}
     for actor in late:
         actor.start()
     w.program = options.program
@@ -62,13 +65,13 @@ def come_to_rest(w):
 
     until(lambda: not idle(), lambda: f"{idle()} do not go on", 120)
     w.tell("all actors go on")
-    if w.standby:
-        w.standby.promote()
     for actor in w.actors:
         actor.is_finishing = True
     for reads in False, True:
         list(w.threads.map(lambda actor: actor.finish(),
                            [actor for actor in w.actors if bool(actor.reads) == reads]))
+    if w.standby:
+        w.standby.promote()
 
 
 def judge(w):

@@ -8,6 +8,7 @@ from commands import PARTLY, WITH_PARENT
 from kit import Broker, text_of, until
 from kit.mirror import Mirror
 from ledger import NEVER, Span
+from rows import Row
 from world import SECRET, stored_in, words_to_read
 
 
@@ -42,10 +43,11 @@ class Standby:
         return faults_in(text_of(self.mirror.output))
 
     def may_have_stopped(self, topic):
-        """The source has lost records of it."""
+        """The source has lost records of it, other than its oldest."""
         w = self.w
         spans = w.topics[topic].absences + w.disasters
-        return w.ledger.was_hit(topic, self.life) or any(map(self.life.meets, spans))
+        spans += [e for e in w.ledger.losses if (e.topic, e.row) == (topic, Row.DAMAGED)]
+        return any(map(self.life.meets, spans))
 
     def followed(self):
         return [topic for topic in self.w.topics if not self.may_have_stopped(topic)]
@@ -70,19 +72,24 @@ class Standby:
         return logs
 
     def promote(self):
-        """A drill: the source's clients go on."""
+        """A planned move after the clients have stopped. Before that, or if a partition may have
+        stopped, the manual asks for --force."""
+        is_planned = self.w.is_over and len(self.followed()) == len(self.w.topics)
+        how = "--idle=1s" if is_planned else "--force"
         with Span() as moment:
             awaited = self.catch_up()
             self.w.tell(f"the standby is promoted; it has to follow {self.followed()}")
-            done = self.broker.try_rollway("cluster", "promote", *self.login, "--force", "--yes")
+            done = self.broker.try_rollway("cluster", "promote", *self.login, how, "--yes")
         outcome = f"status {done.returncode}: {faults_in(done.stderr)}"
         self.w.tell(outcome)
         with self.w.lock:
             self.is_promoted = True
             self.mirror.process.kill()
         self.supervisor.result()
-        if done.returncode in (0, PARTLY):
-            self.judge(moment, self.read(awaited, moment))
+        if done.returncode == 0 or done.returncode == PARTLY and not is_planned:
+            logs = self.read(awaited, moment)
+            self.judge(moment, logs)
+            self.compare_with_source(awaited, logs, is_planned)
         elif self.followed():
             self.w.find(6, "promote fails", [outcome])
         self.broker.close()
@@ -113,6 +120,19 @@ class Standby:
             self.judge_position(logs)
         w.find(4, "a promoted topic takes no writes",
                [name for name in followed if self.broker.configs(name)["max.message.bytes"] == "0"])
+
+    def compare_with_source(self, source, logs, is_planned):
+        w = self.w
+        for topic in set(self.followed()) & set(logs):
+            # The source's newest masks apply to all of the copy.
+            ignored = {"value": None} if w.topics[topic].has_lines else {}
+            originals = {r[:2]: r._replace(**ignored) for r in source[topic]}
+            w.find(4, f"the standby's {topic} differs from the source", [
+                f"{r}, not {originals[r[:2]]}" for r in logs[topic]
+                if r[:2] in originals and r._replace(**ignored) != originals[r[:2]]])
+        for group in (("job", "payments", [0]), ("billing", "orders", [0, 1])) * is_planned:
+            if (copied := self.broker.committed(*group)) != (wanted := w.cluster.committed(*group)):
+                w.find(2, f"the standby's offsets of {group[0]}", [f"{copied}, not {wanted}"])
 
     def judge_position(self, logs):
         position = self.broker.committed("job", "payments", [0])[0]

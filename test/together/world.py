@@ -13,9 +13,11 @@ from commands import UNREACHABLE, WITH_PARENT, Command
 from kit import Cluster, here, options, security, until, write_file
 from kit.alerts import Hook
 from kit.bucket import Bucket
+from kit.relays import Relays
 from ledger import Ledger, Span, Stored
 
 ID = re.compile(r"[a-z]+_\d+")
+NULL = "(null)"
 SECRET = "hush-hush"  # in all that a mask must replace, and in passwords
 # No time-out is among these.
 SIZES_AND_PERIODS = {
@@ -54,6 +56,7 @@ class World:
         self.program = options.old if plan.has("upgrade") else options.program
         self.bucket, self.hook = Bucket(), Hook()
         self.cluster = Cluster(start=False, combined=True, voters=plan.size, size=plan.size,
+                               network=Relays() if plan.has("partition") else None,
                                **self.settings())
         for node in self.cluster.nodes:
             node.executable, node.wrap = self.program, WITH_PARENT
@@ -80,8 +83,14 @@ class World:
             **dict(setting.split("=", 1) for setting in self.bucket.settings()),
             **{name + ".replication.factor": size for name in REPLICA_COUNTS},
             "min.insync.replicas": min(2, size), "rollway.alerts.webhook.urls": self.hook.url,
+            "auto.create.topics.enable": str(self.plan.creates_topics).lower(),
             **SIZES_AND_PERIODS, **FEATURES, **(MANY_CORES if self.plan.has_many_cores else {}),
         }
+
+    def secret_in_lines(self):
+        """A topic that a client creates again has no masks, as the production checklist warns."""
+        loses_topics = any(map(self.plan.has, ("recreate", "restore_topic", "lose_disks")))
+        return "harmless" if self.plan.creates_topics and loses_topics else SECRET
 
     def slowness(self):
         """On a busy machine all takes longer. If the actors kept their pace there, each backup
@@ -200,16 +209,18 @@ class World:
 
 def words_to_read(w, topics, suffix=""):
     decode = ["--decode=value"] * any(w.topics[topic].has_schemas for topic in topics)
-    return ["consume", "--read-committed", "-e", "--timeout=30s", "-f", r"%t %p %o %k %v;\n",
+    return ["consume", "--read-committed", "-e", "--timeout=30s", "--null", NULL,
+            "-f", r"%t\t%p\t%o\t%k\t%d\t%h{%k=%v{json},}\t%v;\n",
             *decode, *(topic + suffix for topic in topics)]
 
 
 def stored_in(output, topics, suffix=""):
     logs = {topic: [] for topic in topics}
     for line in output.split(";\n")[:-1]:
-        topic, partition, offset, key, value = line.split(" ", 4)
+        topic, partition, offset, key, timestamp, headers, value = line.split("\t", 6)
+        name = id_in(headers if value == NULL else value)
         logs[topic.removesuffix(suffix)].append(
-            Stored(int(partition), int(offset), key, id_in(value), value))
+            Stored(int(partition), int(offset), key, name, value, int(timestamp), headers))
     return logs
 
 

@@ -5,9 +5,10 @@ import collections
 import re
 
 import confluent_kafka as ck
-from actor import Actor, Topic
+from actor import Topic
 from actors.producer import Producer
 from ledger import Excuse
+from offsets import Committer
 from rows import Row
 from world import id_in
 
@@ -20,7 +21,7 @@ def counted_in(balances):
     return sum({record.key: int(record.value) for record in balances}.values())
 
 
-class Job(Actor):
+class Job(Committer):
     reads, waits_for_recovery = "payments", True
 
     def __init__(self, w):
@@ -44,8 +45,7 @@ class Job(Actor):
         # The idle time is the remedy of docs/use/clients.md for a hang of librdkafka.
         producer = ck.Producer({**self.client_settings(), "transactional.id": "job",
                                 "connections.max.idle.ms": 10000})
-        consumer = ck.Consumer({**self.client_settings(), "group.id": "job", "check.crcs": True,
-                                "enable.auto.commit": False, "auto.offset.reset": "earliest"})
+        consumer = self.consumer("job")
         try:
             self.retried(producer.init_transactions)
             if (state := self.w.read("balances", self.w.run)) is None:
@@ -53,7 +53,7 @@ class Job(Actor):
             counts = collections.Counter({record.key: int(record.value) for record in state})
             consumer.assign([ck.TopicPartition("payments", 0)])
             while self.goes_on(0.2):
-                if payments := list(self.records_among(consumer.consume(100, 0.05))):
+                if payments := list(self.records_among(consumer, consumer.consume(100, 0.05))):
                     self.transact(producer, consumer, counts, payments)
         except (ck.KafkaException, SystemError, Ended) as error:
             self.w.tell(f"begins anew: {error.__cause__ or error!r}")
@@ -72,6 +72,7 @@ class Job(Actor):
                      consumer.consumer_group_metadata())
         self.goes_on(0.1)  # so that events often meet an open transaction
         self.retried(producer.commit_transaction)
+        self.has_committed(0)
         self.progress += 1
 
     def recover(self, said):

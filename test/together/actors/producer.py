@@ -1,10 +1,11 @@
-"""Idempotent producers of librdkafka: a busy one, one with keys, and one that is mostly quiet."""
+"""Idempotent producers of librdkafka: a busy one, one with keys and tombstones, and a quiet one."""
 
 import functools
 
 import confluent_kafka as ck
 from actor import Actor, Topic
 from ledger import Span
+from world import NULL
 
 E = ck.KafkaError
 AFTER_A_FATAL_ERROR = (E._PURGE_QUEUE, E._PURGE_INFLIGHT, E._DESTROY)
@@ -46,7 +47,15 @@ class Producer(Actor):
                                    key=f"k{self.rng.randrange(self.keys)}" if self.keys else None,
                                    partition=self.rng.randrange(topic.partitions))
         self.waiting.add(entry.id)
-        producer.produce(self.topic, self.value(entry), entry.key, entry.partition,
+        value = None if topic.is_compacted and self.rng.random() < 0.15 else self.value(entry)
+        timestamp = int(entry.sent * 1000)
+        headers = [("id", entry.id), ("tag", "é"), ("tag", ""), ("none", None)]
+        entry.content = {"key": entry.key or NULL, "timestamp": timestamp,
+                         "headers": f'id="{entry.id}",tag="é",tag="",none=null,'}
+        if not topic.has_schemas:  # those values are read decoded, and their actor checks them
+            entry.content["value"] = value or NULL
+        producer.produce(self.topic, value, entry.key, entry.partition,
+                         timestamp=timestamp, headers=headers,
                          on_delivery=functools.partial(self.delivered, entry))
 
     def delivered(self, entry, error, message):

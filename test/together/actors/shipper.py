@@ -16,7 +16,7 @@ class Shipper(Actor):
     def live(self):
         while self.goes_on(0.25):
             entries = [self.w.ledger.send("web") for _ in range(3)]
-            body = "".join(line(self.rng, entry, **self.fields()) for entry in entries)
+            body = "".join(line(self, entry, **self.fields()) for entry in entries)
             while not self.post(body):
                 self.w.ledger.may_repeat(Row.HTTP_REPEAT, "web", ids={e.id for e in entries})
                 if not self.goes_on(0.5):

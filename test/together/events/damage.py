@@ -1,5 +1,5 @@
 """A byte of an old batch goes bad while its node is down. Replicas repair that. Without any, the
-operator does what health advises: restores the topic, or else gives the records up."""
+operator does what health advises: repairs from the backup, or else gives the records up."""
 
 import struct
 import time
@@ -16,7 +16,7 @@ WEIGHT = 2
 
 
 def happen(w, rng):
-    topics = w.names(stands_alone=True, is_compacted=False)
+    topics = w.names(stands_alone=True, is_compacted=False, expires=False)
     with w.claim(rng, topics) as topic, w.between_disasters(), Span() as damage:
         w.damages.append(damage)
         stored = [record for record in w.read(topic) if record.partition == 0]
@@ -64,7 +64,7 @@ def repair(w, topic, offsets):
           f"health does not name the damage of {topic}", every=0.5)
     time.sleep(1)
     if not is_readable():  # cold storage may have the batch
-        done = runbook.restore(w, topic, fine=(0, PARTLY, NOT_FOUND))
+        done = runbook.restore(w, topic, "--repair-only", fine=(0, PARTLY, NOT_FOUND))
         if not is_readable():
             if done.status == 0:
                 w.find(4, "a restore succeeds and leaves the damage", [done.outcome()])

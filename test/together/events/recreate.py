@@ -1,5 +1,5 @@
 """A topic is deleted and made again with other settings. Then somebody may want its records back,
-which a restore either refuses or does in full."""
+and follows the hint if the restore is rejected."""
 
 import time
 
@@ -22,19 +22,18 @@ def happen(w, rng):
             w.topics[topic].absences.append(absence)
             saved = [(name, run) for name, run in runbook.generations(w)
                      if run.status == 0 and topic in runbook.whole_in(w, run)]
+            w.ledger.blanks.append((topic, absence))
             loss = runbook.delete(w, Row.NAMED, topic)
             time.sleep(rng.uniform(0, 1))
             runbook.create(w, topic, **newer)
             if not saved or rng.random() < 0.3:
                 return
             name, backup = saved[0]
-            fine = (0, PARTLY, NOT_FOUND)
-            done = runbook.restore(w, topic, "-g", name, fine=(*fine, CONFLICT))
-            if done.status == CONFLICT:
-                assert w.disasters and "--no-cold goes on" in done.err, done.outcome()
-                done = runbook.restore(w, topic, "-g", name, "--no-cold", fine=fine)
+            done = runbook.restore(w, topic, "-g", name, fine=(0, PARTLY, NOT_FOUND, CONFLICT))
+            if done.status in (PARTLY, CONFLICT):
+                assert "--replace" in done.err, done.outcome()
+                done = runbook.restore(w, topic, "-g", name, "--replace", fine=(0, NOT_FOUND))
             if done.status:
                 return
-            w.ledger.blanks.append((topic, absence))
             loss.safe_before = backup.began
         checks.restored(w, topic)

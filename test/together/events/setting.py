@@ -1,6 +1,5 @@
 """Settings of topics and of all brokers change."""
 
-import contextlib
 import time
 
 import runbook
@@ -10,11 +9,7 @@ from ledger import CLUSTER
 def happen(w, rng):
     for topic in rng.sample(list(w.topics), 3):
         key, value = rng.choice(("retention.ms", "max.message.bytes")), rng.randrange(10**7, 10**8)
-        with contextlib.ExitStack() as turn:
-            if key == "max.message.bytes":  # during a restore, this would give the restore up
-                turn.enter_context(w.claim(rng, [topic]))
-                turn.enter_context(w.between_disasters())
-            runbook.alter(w, topic, {key: value})
+        runbook.alter(w, topic, {key: value})
         time.sleep(rng.uniform(0, 1))
         runbook.change(w, CLUSTER, {"log.retention.ms": value},
                        "cluster", "config", "set", f"log.retention.ms={value}")
