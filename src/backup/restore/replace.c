@@ -288,8 +288,12 @@ static int release_copy(struct rw_restore *r, const char *topic,
         return rc;
     for (int32_t i = 0; i < n; i++)
         is_empty &= ends[i] == 0;
-    if (is_empty)
-        return delete_topic(r, copy);
+    if (is_empty) {
+        if ((rc = delete_topic(r, copy)))
+            return rc;
+        await_deletion(a, copy, &r->arena);
+        return refresh(r);
+    }
     rc = rw_admin_alter_settings(a, RW_OF_TOPIC(copy->name), open, RW_COUNT(open), copy->name,
                                  &r->arena);
     if (!rc)
@@ -305,11 +309,8 @@ int rw_restore_release_copies(struct rw_restore *r, const char *topic)
     for (int number = 1; !rc && number <= RW_RECREATED_COPIES_MAX; number++) {
         struct rw_present_topic copy;
         rc = describe_copy(r, topic, number, &copy);
-        if (rc && rw_restore_err(r)->kafka == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION)
-            rc = RW_OK; /* it was empty, and this run has deleted it */
-        else if (!rc && rw_known_are_restoring(copy.settings) &&
-                 !rw_uuid_is_zero(original_of(&copy)) &&
-                 !(there && rw_uuid_eq(there->id, original_of(&copy))))
+        if (!rc && rw_known_are_restoring(copy.settings) && !rw_uuid_is_zero(original_of(&copy)) &&
+            !(there && rw_uuid_eq(there->id, original_of(&copy))))
             rc = release_copy(r, topic, &copy);
     }
     return rc;
