@@ -138,16 +138,18 @@ static int close_namesake(struct rw_restore *r, const struct rw_present_topic *t
 
 /* ---- 3. deleting it ---- */
 
-static int refresh(struct rw_restore *r)
+/* Only a request by name tells the cache that a topic is gone. */
+static int refresh(struct rw_restore *r, const char *topic)
 {
-    return rw_cluster_refresh(rw_restore_cluster(r), NULL, -1, false, rw_restore_err(r));
+    return rw_cluster_refresh(rw_restore_cluster(r), &topic, 1, false, rw_restore_err(r));
 }
 
 /* An operator may have opened, enlarged or deleted either topic during a long copy. */
 static int check_unchanged(struct rw_restore *r, const struct rw_present_topic *before)
 {
     struct rw_present_topic now;
-    const int rc = rw_restore_describe_topic(r, before->name, &now);
+    int rc = refresh(r, before->name);
+    rc = rc ? rc : rw_restore_describe_topic(r, before->name, &now);
     if (rc || (rw_uuid_eq(now.id, before->id) && now.n_partitions == before->n_partitions &&
                rw_known_are_restoring(now.settings)))
         return rc;
@@ -228,7 +230,6 @@ static int remove_namesake(struct rw_restore *r, const struct rw_action *creatio
     copy.n_partitions = created->n_partitions;
     rc = close_namesake(r, namesake);
     rc = rc ? rc : rw_restore_preserve_records(a, namesake, &copy);
-    rc = rc ? rc : refresh(r);
     rc = rc ? rc : check_unchanged(r, &copy);
     rc = rc ? rc : check_unchanged(r, namesake);
     rc = rc ? rc : delete_topic(r, namesake);
@@ -252,7 +253,8 @@ int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *cre
             break;
         if (namesake.exists)
             await_deletion(r->caller->admin, &namesake, &r->arena);
-        if ((rc = refresh(r)) || (rc = rw_restore_describe_topic(r, t->is->name, &namesake)))
+        if ((rc = refresh(r, t->is->name)) ||
+            (rc = rw_restore_describe_topic(r, t->is->name, &namesake)))
             return rc;
         if (!namesake.exists)
             continue;
@@ -266,7 +268,7 @@ int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *cre
     if (rc || !namesake.exists)
         return rc;
     await_deletion(r->caller->admin, &namesake, &r->arena);
-    rc = refresh(r);
+    rc = refresh(r, t->is->name);
     return rc ? rc : rw_restore_release_copies(r, t->is->name);
 }
 
@@ -292,7 +294,7 @@ static int release_copy(struct rw_restore *r, const char *topic,
         if ((rc = delete_topic(r, copy)))
             return rc;
         await_deletion(a, copy, &r->arena);
-        return refresh(r);
+        return refresh(r, copy->name);
     }
     rc = rw_admin_alter_settings(a, RW_OF_TOPIC(copy->name), open, RW_COUNT(open), copy->name,
                                  &r->arena);
