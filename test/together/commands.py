@@ -71,7 +71,9 @@ class Command:
             trap.spring(self)
 
     def was_disturbed(self):
-        return self.status == -signal.SIGKILL or not self.w.was_calm(self.span)
+        is_overtaken = any(re.search(rf"offset \d+ of {topic}\b.* does not exist", self.err)
+                           for topic in self.w.names(expires=True) if self.words[0] == "consume")
+        return is_overtaken or self.status == -signal.SIGKILL or not self.w.was_calm(self.span)
 
     def outcome(self):
         said = [line for line in self.err.splitlines() if not ROUTINE.search(line)]
