@@ -9,8 +9,9 @@
 
 #define RW_STRIPE_SUFFIX ".search"
 
-/* One of a log without schemas has no notes, and the version before: older releases read that. */
-enum { RW_STRIPE_VERSION = 7, RW_STRIPE_VERSION_PLAIN = 6 };
+/* A stripe without notes has the version before. Files are rebuilt when fields or levels are read
+ * differently. Objects cannot be rebuilt, so their version changes only with the layout. */
+enum { RW_STRIPE_VERSION = 9, RW_STRIPE_VERSION_IN_OBJECT = 7 };
 
 enum rw_section {
     RW_SECTION_GRANULES,
@@ -31,6 +32,7 @@ struct rw_stripe_header {
     uint32_t granules;
     bool full; /* it ended at a limit, not for lack of records */
     /* Set when it is written: */
+    bool is_file;
     uint32_t notes_size;
     uint32_t log_crc; /* of the last batch: tells a log that was cut and written again */
     uint32_t sizes[RW_SECTIONS], crcs[RW_SECTIONS];
@@ -50,7 +52,7 @@ bool rw_stripe_name_parse(const char *name, int64_t *ret_from, int64_t *ret_to);
 /* The first error stays in `code`, and reading gives nothing from then on. */
 struct rw_stripe {
     int code;
-    bool is_outdated; /* it was built with other schemas; `code` is RW_E_NOT_FOUND */
+    bool is_outdated; /* it was built by other schemas or rules; `code` is RW_E_NOT_FOUND */
     struct rw_stripe_header header;
     const struct rw_search_source *source;
     struct rw_file *file;
