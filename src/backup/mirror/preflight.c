@@ -2,6 +2,7 @@
  * be read, and whether the user may store them here. */
 #include "backup/mirror/round.h"
 
+#include "admin/nodes.h"
 #include "admin/outcomes.h"
 #include "admin/topics.h"
 #include "client/old_format.h"
@@ -156,12 +157,12 @@ static int check_topic(struct rw_mirror *m, const struct rw_planned_topic *t,
 static int check_cluster(struct rw_mirror *m, struct rw_arena *arena)
 {
     const int32_t needed = 1 << RW_OP_ALTER | 1 << RW_OP_CLUSTER_ACTION;
-    struct rw_describe_cluster_request request;
+    const struct rw_admin_request request = rw_build_describe_cluster(arena, 0);
+    struct rw_describe_cluster_request *body = request.body;
     void *response = NULL;
-    rw_describe_cluster_request_init(&request);
-    request.include_cluster_authorized_operations = true;
-    const int rc = rw_cluster_call(m->target.cluster, RW_ANY_NODE, RW_API_DESCRIBE_CLUSTER, 0,
-                                   &request, false, arena, &response, m->target.err);
+    if (body)
+        body->include_cluster_authorized_operations = true;
+    const int rc = rw_admin_ask(&m->target, RW_ANY_NODE, request, &response);
     const struct rw_describe_cluster_response *r = response;
     if (!rc && (r->cluster_authorized_operations & needed) != needed)
         rw_restore_fault(&m->once, NULL, "this user needs Alter and ClusterAction on this cluster");

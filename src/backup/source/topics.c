@@ -1,8 +1,6 @@
 /* See topics.h. */
 #include "backup/source/topics.h"
 
-#include <fnmatch.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include "admin/restoring.h"
 #include "backup/ask.h"
@@ -13,17 +11,34 @@
 #include "meta/schemas.h"
 #include "wire/offsets.h"
 
+/* A * stands for any text. After a mismatch, the latest one takes one more character. */
+static bool matches(struct rw_str pattern, const char *name)
+{
+    const char *retry = NULL;
+    for (int32_t at = 0, after_star = 0; *name || at < pattern.n;) {
+        if (at < pattern.n && pattern.p[at] == '*') {
+            after_star = ++at;
+            retry = name;
+        } else if (at < pattern.n && *name && pattern.p[at] == *name) {
+            at++;
+            name++;
+        } else if (retry && *retry) {
+            at = after_star;
+            name = ++retry;
+        } else {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool rw_mirror_selects(const struct rw_restore_args *args, const char *topic)
 {
     if (args->n_topics > 0)
         return rw_restore_names(args, rw_str(topic));
-    for (struct rw_str rest = rw_str(args->excluded); rest.n > 0;) {
-        const struct rw_str next = rw_text_cut(&rest, ',');
-        char pattern[1024];
-        (void)snprintf(pattern, sizeof(pattern), "%.*s", next.n, next.p);
-        if (fnmatch(pattern, topic, 0) == 0)
+    for (struct rw_str rest = rw_str(args->excluded); rest.n > 0;)
+        if (matches(rw_text_cut(&rest, ','), topic))
             return false;
-    }
     /* Amazon MSK probes its brokers through these topics, and its customers cannot stop that. */
     return !rw_text_begins(rw_str(topic), "__amazon_msk_canary");
 }

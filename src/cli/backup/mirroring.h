@@ -11,7 +11,7 @@
 #define RW_OPTIONS_OF_MIRROR                                                                       \
     {"from-config", 0, RW_OPT_STRING, "FILE", "the source's login and TLS, as --command-config",   \
      "file"},                                                                                      \
-        {"exclude", 0, RW_OPT_LIST, "PATTERN", "leave out these topics, as in 'test-*'", NULL},    \
+        {"exclude", 0, RW_OPT_LIST, "PATTERN", "leave out these topics; * is any text", NULL},     \
         {"no-groups", 0, RW_OPT_FLAG, NULL, "leave groups and queues out", NULL},                  \
     {                                                                                              \
         "no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL                          \
