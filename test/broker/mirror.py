@@ -10,7 +10,9 @@ import signal
 import time
 import types
 
-from kit import Broker, errors, free_port, here, main, numbered, same, scenario, text_of, until, values
+from kit import (
+    Broker, errors, free_port, here, main, numbered, same, scenario, text_of, until, values,
+)
 from kit.bucket import Bucket
 from kit.group_requests import commit, enter
 from kit.logins import PLAIN_MODULE
@@ -297,7 +299,7 @@ def _():
     for topic in "test-1", "__amazon_msk_canary":
         old.create(topic)
     set_position(old, 0)
-    mirror = caught_up(old, new, "--exclude", "test-*", "--exclude", "other")
+    mirror = caught_up(old, new, "--exclude", "*t-*", "--exclude", "d*i")
     mirror.until(lambda: position(new) == 0, "the committed offset does not follow")
     set_position(new, 3)
     for words in ("test-1, which is excluded", "flush.messages=9 of t", "replicas=2 of t",
@@ -310,6 +312,20 @@ def _():
     same({"drill", "t"}, set(new.topics()) - {"__consumer_offsets"})
     same("false", new.configs("t")["unclean.leader.election.enable"])
     new.write("t", ["x" * 100])
+
+
+@scenario("a setting that only another vendor's broker has is reported")
+def _():
+    class OtherVendor(Relay):
+        def change_response(self, frame):
+            if b"rollway." in frame:  # the request has named its keys
+                return frame.replace(b"rollway.", b"nothing.")
+            return frame.replace(b"segment.ms", b"unknown.ms")
+
+    old, new = two_brokers(segment_ms=123456)
+    with OtherVendor(old.port, lambda frame: frame) as relay:
+        done = new.try_rollway("cluster", "mirror", "--from", f"127.0.0.1:{relay.port}", "--dry")
+    assert "unknown.ms=123456 of t is left out" in done.stderr, done.stderr
 
 
 @scenario("a source is not lost while another of its addresses responds, or the copy grows")
@@ -375,6 +391,8 @@ def _():
     promote(new)
     mirror.ends()
     same(shown(old), shown(new))
+    done = Broker(*FEW).try_rollway("cluster", "mirror", "--from", old.address, "--dry")
+    assert "tiered storage only at the source" in done.stderr, done.stderr
 
 
 @scenario("a target with other records is left alone")

@@ -113,6 +113,7 @@ def check_mirror(kafka):
     step("a mirror, and its promotion")
     words = ("--from-config", login(), "--connect-timeout=1m")
     with new_copy() as copy:
+        copy.rollway("cluster", "mirror", "--from", kafka.login_bootstrap, "--dry", *words)
         mirror = Mirror(with_login(kafka), copy, "--acls", *words)
         mirror.reaches("stock", 30)
         mirror.kill()
@@ -151,6 +152,9 @@ def check_old_format(kafka, mirror):
     for said in back_up(kafka, status=PARTLY), kafka.rollway("consume", "old", "-e", status=1):
         assert "the format of Kafka 0.10" in said, said
     mirror.says("the format of Kafka 0.10")
+    said = mirror.target.rollway("cluster", "mirror", "--from", kafka.bootstrap, "--dry", "old",
+                                 status=PARTLY)
+    assert "the format of Kafka 0.10" in said, said
 
 
 def check_quota(kafka):

@@ -31,10 +31,13 @@ class Relay(socketserver.ThreadingTCPServer):
         self.shutdown()
         self.server_close()
 
+    def change_response(self, frame: bytes) -> bytes:
+        return frame
+
     def finish_request(self, client: Any, _: object) -> None:
         with socket.create_connection(("127.0.0.1", self.broker_port)) as broker:
             requests, answers = client.makefile("rb"), broker.makefile("rb")
             with requests, answers, contextlib.suppress(ConnectionError):
                 while request := read_frame(requests):
                     broker.sendall(self.change(request))
-                    client.sendall(read_frame(answers))
+                    client.sendall(self.change_response(read_frame(answers)))

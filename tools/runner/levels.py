@@ -21,6 +21,7 @@ RELEASE_SCENARIOS = {
     "migration": "cluster/migration.py ROLLWAY",
     "migration, as printed": "manual/run.py ROLLWAY docs/operations/migration.md",
     "moving-in": "cluster/moving_in.py ROLLWAY",
+    "moving-streams": "cluster/moving_streams.py ROLLWAY",
     "together, new seeds": "together/run.py ROLLWAY --minutes 30",
     "together, for hours": "together/long.py ROLLWAY",
     "try-chart": "kubernetes/chart.py ROLLWAY",

@@ -1,4 +1,5 @@
-// Kafka Streams' word count, exactly once: WordCount HOST:PORT STATE_DIR. Counts are in RocksDB.
+// Kafka Streams' word count, exactly once: WordCount HOST:PORT STATE_DIR [KEY=VALUE...].
+// Counts are in RocksDB.
 import java.util.*;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.*;
@@ -14,6 +15,8 @@ public class WordCount {
                 // Without the cache each count is written, so a repeated or lost one shows.
                 "statestore.cache.max.bytes", 0, "commit.interval.ms", 1000,
                 "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000));
+        for (int i = 2; i < args.length; i++)
+            settings.put(args[i].split("=")[0], args[i].split("=")[1]);
         var builder = new StreamsBuilder();
         builder.<String, String>stream("lines").flatMapValues(line -> List.of(line.split(" ")))
                 .groupBy((key, word) -> word).count()
@@ -23,6 +26,7 @@ public class WordCount {
             error.printStackTrace();
             return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
         });
+        Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
     }
 }
