@@ -32,6 +32,15 @@ struct rw_admin_request rw_build_list_cold_states(struct rw_arena *arena, struct
     return request;
 }
 
+struct rw_admin_request rw_build_describe_cluster_operations(struct rw_arena *arena)
+{
+    const struct rw_admin_request request = rw_build_describe_cluster(arena, 0);
+    struct rw_describe_cluster_request *m = request.body;
+    if (m)
+        m->include_cluster_authorized_operations = true;
+    return request;
+}
+
 struct rw_admin_request rw_build_describe_disks(struct rw_arena *arena, bool with_room)
 {
     const struct rw_describe_log_dirs_request all = {-1, .include_room = with_room};

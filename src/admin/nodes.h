@@ -17,6 +17,8 @@ enum {
 };
 
 struct rw_admin_request rw_build_describe_cluster(struct rw_arena *arena, unsigned with);
+/* With the operations that this user is allowed on the cluster. */
+struct rw_admin_request rw_build_describe_cluster_operations(struct rw_arena *arena);
 /* The states in the bucket, and the bytes of the newest one of this life, unless that is zero. */
 struct rw_admin_request rw_build_list_cold_states(struct rw_arena *arena, struct rw_uuid life);
 /* The disks of the broker that is asked, with the sizes of all its replicas. */

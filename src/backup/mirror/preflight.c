@@ -157,12 +157,9 @@ static int check_topic(struct rw_mirror *m, const struct rw_planned_topic *t,
 static int check_cluster(struct rw_mirror *m, struct rw_arena *arena)
 {
     const int32_t needed = 1 << RW_OP_ALTER | 1 << RW_OP_CLUSTER_ACTION;
-    const struct rw_admin_request request = rw_build_describe_cluster(arena, 0);
-    struct rw_describe_cluster_request *body = request.body;
     void *response = NULL;
-    if (body)
-        body->include_cluster_authorized_operations = true;
-    const int rc = rw_admin_ask(&m->target, RW_ANY_NODE, request, &response);
+    const int rc = rw_admin_ask(&m->target, RW_ANY_NODE,
+                                rw_build_describe_cluster_operations(arena), &response);
     const struct rw_describe_cluster_response *r = response;
     if (!rc && (r->cluster_authorized_operations & needed) != needed)
         rw_restore_fault(&m->once, NULL, "this user needs Alter and ClusterAction on this cluster");
