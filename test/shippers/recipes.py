@@ -135,4 +135,21 @@ def _(shipper, padding, *settings):
     print(f"# {len(rows)} lines")
 
 
+@scenario("Collector: a stack trace stays with its error, and only a line's own time counts")
+def _():
+    options.secured = True
+    c = Cluster(combined=True, size=1, rollway_http_ingest="on", rollway_http_search="on",
+                rollway_http_ssl="true", sasl_enabled_mechanisms="SCRAM-SHA-512")
+    c.create("logs", [(1,)], min_insync_replicas=1, rollway_search="on")
+    at = datetime.datetime.fromtimestamp(int(time.time()) - 7200, datetime.UTC).isoformat()
+    error = f"{at} ERROR failed\njava.io.IOException: closed\n\tat a.B.c(B.java:7)"
+    invoice = json.dumps({"level": "info", "due": at})
+    os.mkdir(here("app"))
+    write_file(here("app/a.log"), f"{error}\n{invoice}\n")
+    spawn(collector(c[1], "otlp_http", "gzip"), here("shipper.log"))
+    until(lambda: c.end("logs") >= 2, lambda: text_of(here("shipper.log")))
+    same([error], [row["line"] for row in search(c[1], "level:error")])
+    same([invoice], [row["line"] for row in search(c[1], "_time:1h")])
+
+
 main()
