@@ -4,7 +4,7 @@ import signal
 import time
 
 import checks
-from commands import PARTLY, WITH_PARENT
+from commands import CONFLICT, PARTLY, WITH_PARENT
 from kit import Broker, text_of, until
 from kit.mirror import Mirror
 from ledger import NEVER, Span
@@ -31,6 +31,8 @@ class Standby:
         run = Span()
         while (status := self.mirror.process.wait()) and not self.is_promoted:
             is_excused = status > 0 and not self.w.was_calm(run)
+            # A source that was restored gives its lost schema versions' numbers out again.
+            is_excused |= status == CONFLICT and any(map(self.life.meets, self.w.disasters))
             if status != -signal.SIGKILL and not is_excused:
                 self.w.find(6, "the mirror fails", [f"status {status}: {self.said()}"])
             time.sleep(0.5)
