@@ -287,6 +287,11 @@ static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
     struct rw_record_header h;
     rw_arena_reset(&p->arena);
     r->failed |= !rw_line_as_written(r->line, p->wrappers, &r->arena, &p->written);
+    if (p->selection->line == RW_LOGQL_LINE_STORED) { /* it keeps the metadata `stream` */
+        r->failed |=
+            !rw_line_as_written(r->line, RW_WRAPPERS_OF_CONTAINERS, &r->arena, &p->written);
+        p->written = (struct rw_line_written){r->line, p->written.stream, RW_STR_NULL};
+    }
     p->line = p->written.text;
     p->time_ns = rw_search_record_time_ns(r);
     p->severity_number = rw_search_record_severity_number(r);

@@ -5,10 +5,8 @@
 #include "logql/metrics.h"
 
 #define RW_LOGQL_STORED_WARNING                                                                    \
-    "the query matches only stored lines, with the wrapper of their container runtime or "         \
-    "journal: "                                                                                    \
-    "add __line__=\"stored\" to the selector to search those, or __line__=\"unwrapped\" to "       \
-    "silence this warning"
+    "the query matches only stored lines, with their wrapper: add __line__=\"stored\" to the "     \
+    "selector, or __line__=\"unwrapped\" to silence this warning"
 
 /* A search for one such line in [from_ns, to_ns). NULL: the wrapper cannot be the reason, or the
  * search would exceed a limit. */

@@ -7,7 +7,7 @@ import time
 from datetime import datetime
 from zoneinfo import ZoneInfo
 
-from kit import here, main, same, scenario, until
+from kit import here, main, same, scenario, until, write_file
 from kit.alerts import becomes, group, put
 from kit.collector import Collector, append
 from kit.logs import Web
@@ -98,10 +98,14 @@ def _():
         same(([], [True] * 2), (lines(default + stages), warns(default + stages)))
         same((wanted, [False] * 2), (lines(whole + stages), warns(whole + stages)))
         same(([], [False] * 2), (lines(inner + stages), warns(inner + stages)))
+    same(stored[:2], lines(whole + '| stream="stderr"'))
     same([False] * 4, warns(default + '|= "absent"') + warns(default + '|= "plain"'))
     same((sorted([FAILED, PAID, "plain"]), []), (lines(inner), lines(inner + '|= "stderr F"')))
     expr = 'count_over_time(%s |= "stderr" [1h])' % default
-    put(broker, group("g", {"alert": "A", "expr": expr}))
+    rules = group("g", {"alert": "A", "expr": expr})
+    tried = broker.try_rollway("alert", "try", write_file(here("rules.yaml"), rules), "--since=2s")
+    assert "silence this warning" in tried.stderr, tried
+    put(broker, rules)
     becomes(broker, "A", warning="matches only stored lines")
 
 

@@ -19,7 +19,7 @@ struct trial {
     int64_t step_ms; /* 0: each group's interval */
     size_t group, rule;
     int64_t at_ms, evaluations;
-    bool is_canceled;
+    bool is_canceled, has_warned;
     struct rw_rule_watch watch;
     struct rw_evaluation *evaluation;
     struct rw_buf console, out;
@@ -79,6 +79,9 @@ static void evaluation_ended(void *arg, const struct rw_evaluation_result *resul
     struct rw_err err = {0};
     t->evaluation = NULL;
     t->evaluations++;
+    if (result->matches_only_stored && !t->has_warned)
+        rw_buf_add_str(&t->body.call->headers, "Rollway-Warning: " RW_LOGQL_STORED_WARNING "\r\n");
+    t->has_warned |= result->matches_only_stored;
     if (result->err.code)
         rw_err_set(&err, result->err.code, "rule %.60s at %s: %s", t->watch.place.rule->name.p,
                    rw_time_format(time, t->at_ms), result->err.text);

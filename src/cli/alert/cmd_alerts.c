@@ -117,9 +117,11 @@ static void list_rule(struct rw_ruler_client *c, struct listing *l, struct rw_st
     const bool is_known = n > 0 || rw_str_is(text_of(c, rule, "health"), "ok");
     rw_table_cell(&l->table, "%s", is_known ? state.p : "unknown");
     rw_table_cell(&l->table, "%d", n);
-    const struct rw_str problem = error.n ? error : text_of(c, rule, "warning");
+    const struct rw_str warning = text_of(c, rule, "warning");
     struct rw_buf printable = {0};
-    rw_printable(&printable, problem.n ? problem.p : "-");
+    rw_printable(&printable, error.n || warning.n ? error.p : "-");
+    rw_buf_add_str(&printable, error.n && warning.n ? "; " : "");
+    rw_printable(&printable, warning.p);
     rw_table_cell(&l->table, "%s", rw_buf_cstr(&printable));
     rw_buf_deinit(&printable);
 }
