@@ -2,6 +2,7 @@
 #include "collect/form.h"
 
 #include "base/encoding.h"
+#include "ingest/formats.h"
 
 enum {
     SAMPLE_BYTES = RW_COLLECT_JUDGED_BYTES / 2,
@@ -43,9 +44,10 @@ static bool looks_binary(struct rw_slice bytes)
     return odd >= ODD_MIN && odd * ODD_SHARE > counted;
 }
 
-bool rw_collect_is_tar(struct rw_slice head)
+bool rw_collect_is_archive(struct rw_slice head)
 {
-    return head.n >= 512 && !head.p[256] && !memcmp(head.p + 257, "ustar", 5);
+    return rw_ingest_is_tar(head) || (head.n >= 4 && (!memcmp(head.p, "\x1f\x8b\x08", 3) ||
+                                                      !memcmp(head.p, "PK\x03\x04", 4)));
 }
 
 enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_slice bytes,
@@ -53,7 +55,7 @@ enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_sli
 {
     if (before > RW_COLLECT_WITHOUT_LF || bytes.n == 0)
         return before;
-    if (rw_collect_is_tar(bytes))
+    if (rw_collect_is_archive(bytes))
         return RW_COLLECT_BINARY;
     const bool has_lf = memchr(bytes.p, '\n', bytes.n);
     const enum rw_encoding encoding = before ? RW_ENCODING_BYTES : rw_encoding_of(bytes, is_all);

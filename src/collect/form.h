@@ -38,7 +38,8 @@ static inline bool rw_collect_is_utf16(enum rw_collect_form form)
  * has said so, and control characters do not count. */
 enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_slice bytes,
                                       bool is_all, bool is_text);
-bool rw_collect_is_tar(struct rw_slice head);
+/* tar, zip, or gzip under another ending, such as .tgz. */
+bool rw_collect_is_archive(struct rw_slice head);
 /* The length of the hole that they begin with. A writer that does not append leaves one when its
  * file is truncated, and so does a power cut. */
 size_t rw_collect_hole(enum rw_collect_form form, struct rw_slice bytes);

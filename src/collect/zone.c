@@ -29,5 +29,7 @@ enum rw_collect_zone rw_collect_judge_zone(int64_t clock_s, int64_t modified_s,
         return RW_COLLECT_ZONE_UTC;
     const bool is_after_modification = offset_s > host_offset_s + ZONE_STEP_S;
     const bool is_whole_step = (llabs(offset_s) + TOLERANCE_S) % ZONE_STEP_S <= 2L * TOLERANCE_S;
-    return is_after_modification || is_whole_step ? RW_COLLECT_ZONE_OTHER : RW_COLLECT_ZONE_UNKNOWN;
+    const bool is_nearly_utc = host_offset_s != 0 && llabs(offset_s) < ZONE_STEP_S;
+    return is_after_modification || is_nearly_utc || is_whole_step ? RW_COLLECT_ZONE_OTHER
+                                                                   : RW_COLLECT_ZONE_UNKNOWN;
 }

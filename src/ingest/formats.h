@@ -19,6 +19,7 @@ void rw_ingest_single(struct rw_ingest *in, struct rw_str body, struct rw_str in
 struct rw_str rw_ingest_without_bom(struct rw_str text);
 /* Whether these whole lines are to be converted from Windows-1252. */
 bool rw_ingest_is_latin(struct rw_str lines);
+bool rw_ingest_is_tar(struct rw_slice head);
 /* Takes the next line that is not blank off *rest, without its LF or CRLF. */
 bool rw_ingest_take_line(struct rw_str *rest, struct rw_str *ret_line);
 /* By the parser of the options; what that refuses, such as a stack trace, by its look. */

@@ -340,12 +340,17 @@ bool rw_ingest_is_latin(struct rw_str lines)
     return rw_looks_like_latin(rw_slice(lines.p, (size_t)lines.n)) && !has_pieces(lines);
 }
 
+bool rw_ingest_is_tar(struct rw_slice head)
+{
+    return head.n >= 512 && !head.p[256] && !memcmp(head.p + 257, "ustar", 5);
+}
+
 void rw_ingest_lines(struct rw_ingest *in, struct rw_str body)
 {
     struct rw_slice bytes = rw_slice(body.p, (size_t)body.n);
     enum rw_encoding encoding = rw_encoding_of(bytes, true);
     struct rw_buf utf8 = {0};
-    if (body.n >= 512 && !body.p[256] && !memcmp(body.p + 257, "ustar", 5)) {
+    if (rw_ingest_is_tar(bytes)) {
         rw_ingest_fail(in, "the body is a tar archive; send the files in it");
     } else if (encoding == RW_ENCODING_UTF32) {
         rw_ingest_fail(in, "the body is UTF-32; send UTF-8");

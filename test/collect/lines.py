@@ -194,9 +194,10 @@ def _():
     append("logs/fix.log", fix)
     append("logs/odd.log", odd)
     shutil.copy(shutil.make_archive(here("old"), "gztar", here("logs"), "fix.log"), here("logs"))
+    shutil.copy(here("old.tar.gz"), here("logs/older.tgz"))
     c = collector(start=False)
     said = c.once(status=7)
-    assert "name it with --text" in said and "old.tar.gz is not read: it is binary (a tar" in said
+    assert "name it with --text" in said and "old.tar.gz is not read: it is binary (an " in said
     c.has_stored(fix)
     c.words += ["--text", "*"]
     c.has_stored(fix + odd)

@@ -403,7 +403,10 @@ def _():
             c.once()
     write(path="logs/12/24/access.log")
     assert "12/24/access.log is not read, though the link" in c.once()
-    c.has_stored(wanted, in_order=False)
+    c.has_stored(wanted)
+    write(path="logs/Friday")
+    subprocess.run(["ln", "-sfn", "logs/Friday", here("current")], check=True)
+    assert "if it had other targets in between" in c.once()
 
 
 @scenario("rotated files that no operand leads to are named until a pattern matches them")

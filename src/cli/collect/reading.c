@@ -230,7 +230,7 @@ static bool skip_hole(struct rw_collector *c, struct turn *turn)
 static void refuse(struct rw_collector *c, struct turn *turn)
 {
     struct rw_collect_trail *t = turn->parts->trail;
-    const char *advice = rw_collect_is_tar(unread(c, turn)) ? " (a tar archive)"
+    const char *advice = rw_collect_is_archive(unread(c, turn)) ? " (an archive)"
                          : t->at.form == RW_COLLECT_BINARY
                              ? "; if it is a text log, name it with --text"
                              : "";

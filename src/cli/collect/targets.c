@@ -18,8 +18,7 @@ static const struct rw_collect_trail *previous_target(const struct rw_collector 
     for (size_t i = 0; i < c->n_trails; i++) {
         const struct rw_collect_trail *t = c->trails[i];
         if (t->log && t->log != log && t->role == RW_COLLECT_FOLLOWED &&
-            !strcmp(t->log->label, log->label) &&
-            rw_collect_differ_in_digits(rw_str(t->log->path), rw_str(log->path)) &&
+            !strcmp(t->log->label, log->label) && strcmp(t->log->path, t->log->label) != 0 &&
             (!newest || t->read.changed_ns > newest->read.changed_ns))
             newest = t;
     }
@@ -61,6 +60,14 @@ void rw_collect_add_missed_targets(struct rw_collector *c, const struct rw_colle
     glob_t found = {0};
     if (!previous)
         return;
+    if (!rw_collect_differ_in_digits(rw_str(previous->log->path), rw_str(log->path))) {
+        if (c->scan == 1)
+            rw_collect_tell(c,
+                            "the link %s has moved from %s to %s: if it had other targets in "
+                            "between, add a pattern that matches them",
+                            log->label, previous->log->path, log->path);
+        return;
+    }
     rw_collect_put_target_pattern(&pattern, previous->log->path, log->path);
     const char *text = rw_buf_cstr(&pattern);
     if (pattern.failed || glob(text, 0, NULL, &found) == GLOB_NOSPACE)

@@ -247,6 +247,8 @@ static int compare_trails(const void *x, const void *y)
     const int by_label = strcmp(a->log->label, b->log->label);
     if (by_label)
         return by_label;
+    if (a->log != b->log) /* the targets of one link count up */
+        return strverscmp(a->log->path, b->log->path);
     if (a->at.is_rotated != b->at.is_rotated)
         return b->at.is_rotated - a->at.is_rotated;
     if (a->is_gone || b->is_gone) /* its name is out of date */

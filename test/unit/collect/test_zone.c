@@ -13,8 +13,9 @@ static void only_a_close_fit_selects_utc(void **state)
                  {0, 0, RW_COLLECT_ZONE_HOST},
                  {-5, TOKYO_S, RW_COLLECT_ZONE_UTC},
                  {-5, LIMA_S, RW_COLLECT_ZONE_UTC},
-                 {-600, TOKYO_S, RW_COLLECT_ZONE_UNKNOWN}, /* copied later */
-                 {-600, LIMA_S, RW_COLLECT_ZONE_OTHER},    /* written after its modification */
+                 {-600, TOKYO_S, RW_COLLECT_ZONE_OTHER},
+                 {-2400, TOKYO_S, RW_COLLECT_ZONE_UNKNOWN}, /* copied later */
+                 {-2400, LIMA_S, RW_COLLECT_ZONE_OTHER},    /* written after its modification */
                  {HOUR_S - 5, TOKYO_S, RW_COLLECT_ZONE_OTHER},
                  {-48 * HOUR_S, TOKYO_S, RW_COLLECT_ZONE_UNKNOWN}};
     (void)state;
