@@ -69,8 +69,9 @@ struct rw_collect_trail {
     bool is_stray, has_waited, was_empty; /* as in collect/kinship.h */
     bool may_be_missed;                   /* a stray that was written after its log was last seen */
     bool waits_for_piece;
-    bool is_zone_checked, is_form_checked; /* by this process */
-    bool is_sought;                        /* it is lost, and that has not been told yet */
+    bool is_form_checked; /* by this process */
+    uint8_t zone_samples; /* reads in which zone_check.c has looked for a timestamp */
+    bool is_sought;       /* it is lost, and that has not been told yet */
     bool is_dirty, is_stored;
 };
 
@@ -297,9 +298,8 @@ void rw_collect_add_missed_targets(struct rw_collector *c, const struct rw_colle
 
 /* ---- zone_check.c ---- */
 
-/* Before the first lines of `t` are taken. `newest` is the last file of its log with content. */
-void rw_collect_check_zone(struct rw_collector *c, struct rw_collect_trail *t,
-                           const struct rw_collect_trail *newest, struct rw_slice unread);
+/* Before lines of c->trails[index] are taken. */
+void rw_collect_check_zone(struct rw_collector *c, size_t index, struct rw_slice unread);
 
 /* ---- watch.c ---- */
 

@@ -274,17 +274,6 @@ static int check_form(struct rw_collector *c, struct rw_collect_trail *t)
     return RW_OK;
 }
 
-static const struct rw_collect_trail *newest_with_content(const struct rw_collector *c,
-                                                          size_t index)
-{
-    const struct rw_collect_trail *newest = c->trails[index];
-    for (size_t i = index + 1; i < c->n_trails && is_same_log(newest, c->trails[i]); i++)
-        if (is_readable(c->trails[i]) && c->trails[i]->at.file.size > 0 &&
-            !rw_collect_ending_of(c->trails[i]->path))
-            newest = c->trails[i];
-    return newest;
-}
-
 /* *ret_has_more: it may have more to take right now. */
 static int take_turn(struct rw_collector *c, size_t index, bool *ret_has_more, bool *ret_has_rest)
 {
@@ -300,8 +289,7 @@ static int take_turn(struct rw_collector *c, size_t index, bool *ret_has_more, b
         *ret_has_more = judge_again(t);
         return RW_OK;
     }
-    if (!t->is_zone_checked)
-        rw_collect_check_zone(c, t, newest_with_content(c, index), unread(c, &turn));
+    rw_collect_check_zone(c, index, unread(c, &turn));
     if (!t->log->has_context) {
         t->log->has_context = *ret_has_more = true;
         restore_context(c, t);

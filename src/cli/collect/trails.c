@@ -378,7 +378,8 @@ void rw_collect_start_over(struct rw_collector *c, struct rw_collect_trail *t)
     t->problem = NULL;
     t->data_at = 0;
     t->found_ms = c->now_ms;
-    t->is_history = t->waits_for_piece = t->is_zone_checked = false;
+    t->is_history = t->waits_for_piece = false;
+    t->zone_samples = 0;
 }
 
 int rw_collect_verify(struct rw_collector *c, struct rw_collect_trail *t)

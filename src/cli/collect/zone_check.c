@@ -3,7 +3,7 @@
 #include "collect/zone.h"
 #include "line/text.h"
 
-enum { SAMPLE_BYTES = 16 << 10, NS_PER_S = 1000000000 };
+enum { SAMPLE_BYTES = 16 << 10, SAMPLES_MAX = 8, NS_PER_S = 1000000000 };
 
 /* A file that cannot be read gives no evidence here; reading its lines reports the error. */
 static enum rw_collect_zone zone_of(const struct rw_ingest *in, const struct rw_collect_trail *t)
@@ -34,15 +34,31 @@ static enum rw_collect_zone zone_of(const struct rw_ingest *in, const struct rw_
     return zone;
 }
 
-void rw_collect_check_zone(struct rw_collector *c, struct rw_collect_trail *t,
-                           const struct rw_collect_trail *newest, struct rw_slice unread)
+/* The trails of a log are sorted by age. */
+static const struct rw_collect_trail *newest_uncompressed(const struct rw_collector *c,
+                                                          size_t index)
+{
+    const struct rw_collect_trail *newest = c->trails[index];
+    for (size_t i = index + 1; i < c->n_trails && c->trails[i]->log == newest->log; i++)
+        if (rw_collect_has_file(c->trails[i]) && c->trails[i]->at.file.size > 0 &&
+            !rw_collect_ending_of(c->trails[i]->path))
+            newest = c->trails[i];
+    return newest;
+}
+
+void rw_collect_check_zone(struct rw_collector *c, size_t index, struct rw_slice unread)
 {
     const struct rw_ingest *in = &c->lines.reader.in;
+    struct rw_collect_trail *t = c->trails[index];
+    if (t->zone_samples == SAMPLES_MAX)
+        return;
+    t->zone_samples++;
     unread.n = unread.n < SAMPLE_BYTES ? unread.n : SAMPLE_BYTES;
-    t->is_zone_checked = true;
     if (in->options.time_zone.n > 0 || in->zone.file.n == 0 ||
         !rw_collect_newest_clock_s(in, rw_text_of(unread), t->at.file.changed_ns / NS_PER_S))
         return;
+    t->zone_samples = SAMPLES_MAX;
+    const struct rw_collect_trail *newest = newest_uncompressed(c, index);
     /* A rotated file may have the modification time of its copying, so the newest comes first. */
     enum rw_collect_zone zone = zone_of(in, newest);
     if (zone == RW_COLLECT_ZONE_UNKNOWN && newest != t)
