@@ -10,7 +10,7 @@
 #define BLANKS " \t\r\n"
 /* A word begins behind anything but a letter, and as in userPassword and DBPassword. */
 #define WORD_BEGINS "(?<![a-z](?![A-Z]))(?<![A-Z](?![A-Z][a-z]))"
-#define NAME_ENDS   "[\\d_]{0,8}+(?![A-Za-z]|-(?!>))"
+#define NAME_ENDS   "[\\d_]{0,8}+(?![A-Za-z-])"
 
 enum { NAME_BYTES_MAX = 100, FIELDS_MAX = 100, FIELDS_BYTES_MAX = 2000 };
 enum { OPEN_START = 1, OPEN_END = 2, GROUPS = 4 };

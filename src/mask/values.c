@@ -398,8 +398,7 @@ struct rw_span rw_value_of(struct rw_value_finder *f, struct rw_str name)
     if (rw_text_begins(m.name, "--") && rw_is_at(p, end, RW_BLANKS ","))
         return read_option(&m, p);
     const char *sign = rw_skip(p, end, m.is_quoted ? RW_SPACE : RW_BLANKS);
-    const bool is_variable = m.before == '$' && sign == p; /* PHP's $token->get() */
-    if (!is_variable && take_text(&sign, end, "->"))
+    if ((sign > p || m.is_quoted) && take_text(&sign, end, "->")) /* but not token->next */
         return read_behind_arrow(m, sign);
     if (!rw_is_at(sign, end, "=:")) {
         const struct rw_span beside = read_beside(f, m, p);

@@ -154,7 +154,7 @@ static void test_a_string_behind_its_name(void **state)
     masks(&u, "PASSWORD '' LOGIN");
     masks(&u, "CREATE USER 'a'@'h' IDENTIFIED BY '«s»';");
     masks(&u, "Map(password -> «a b-c», user -> shop)");
-    masks(&u, "Map(\"password\" -> \"«s»\", password->«s») $password->check()");
+    masks(&u, "Map(\"password\" -> \"«s»\") $this->password->check() failed");
     masks(&u, "password -> «a b»");
     masks(&u, "user.setPassword(\"«s»\");");
     masks(&u, "{\"msg\":\"bad password \\\"«s»\\\"\",\"n\":1}");
