@@ -88,7 +88,8 @@ static void add_unfinished(struct rw_ingest *in, struct rw_ingest_held *which)
     else
         rw_ingest_add_joined(in, h.time_ns, rw_ingest_text(&line));
     in->joins_nothing = in->is_unfinished = false;
-    in->batches.failed |= line.failed || in->headers.failed;
+    in->batches.failed |= line.failed || in->headers.failed || in->copies.failed;
+    rw_buf_deinit(&in->copies);
     h.headers = in->headers;
     in->headers = headers;
     in->copies = copies;

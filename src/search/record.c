@@ -715,8 +715,9 @@ static void add_hidden(struct rw_search_record *r)
         return;
     derive_service(r);
     read_message(r);
-    for (size_t i = r->n_labels, n = r->fields.n; i < n; i++) {
-        const struct rw_search_field f = r->fields.at[i];
+    const size_t n = r->fields.n - r->n_labels, n_metadata = r->n_headers - r->n_labels;
+    for (size_t i = 0; i < n; i++) { /* the line's fields come first, and so win */
+        const struct rw_search_field f = r->fields.at[r->n_labels + (n_metadata + i) % n];
         if (!is_hidden(r, &f))
             continue;
         const char *name = rw_arena_printf(&r->arena, "%.*s" HIDDEN_SUFFIX, f.name.n, f.name.p);

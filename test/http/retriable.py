@@ -1,10 +1,12 @@
 """A node that starts, stops or lacks a controller never gives a shipper a permanent error."""
 
 import http.client
+import re
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from kit import main, same, scenario, until
+from kit import PATIENCE, main, same, scenario, until
 from kit.cluster import Cluster
 from kit.permits import AUTHORIZER
 from kit.secured import basic
@@ -17,10 +19,28 @@ ROUTES = {
     "/v1/logs": {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}]}]}]},
 }
 STORED = {200, 201, 204}
+EXPORT = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
+ONE_RECORD = bytes.fromhex("0a0412021200")
+GRPC_AS_HTTP = {0: 200, 14: 503, 16: 401}
+
+
+def http2_statuses(node, headers):
+    """Of OTLP over HTTP/2 and gRPC. A connection that fails has none."""
+
+    def post(path, kind, body, status):
+        command = ["curl", "-si", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary",
+                   "@-", "-Hcontent-type:application/" + kind, f"127.0.0.1:{node.http}{path}",
+                   *(f"-H{name}:{value}" for name, value in headers.items())]
+        done = subprocess.run(command, input=body, capture_output=True, timeout=PATIENCE)
+        return set(map(int, re.findall(status, done.stdout)))
+
+    codes = post(EXPORT, "grpc", b"\0\0\0\0\6" + ONE_RECORD, rb"grpc-status: (\d+)")
+    return (post("/v1/logs", "x-protobuf", ONE_RECORD, rb"HTTP/2 (\d+)")
+            | {GRPC_AS_HTTP.get(code, code) for code in codes})
 
 
 def statuses(node, headers=basic("ship")):
-    found = set()
+    found = http2_statuses(node, headers)
     for path, body in ROUTES.items():
         try:
             found.add(node.call(path, body, headers)[0])
@@ -44,6 +64,7 @@ def _():
     c.formed()
     c.create("logs", [[1]], min_insync_replicas=1)
     until(lambda: statuses(node) == STORED, "not every route stores")
+    same({200}, http2_statuses(node, basic("ship")))
     same({401}, statuses(node, basic("ship", "wrong")))
 
     def keep_sending():

@@ -56,6 +56,7 @@ def _():
             for codec, body in bodies.items():
                 same(ok, export(b, transport, body, codec, ["x-rollway-topic:" + transport])[0])
             same(3003, b.count(transport))
+        same(0, export(b, "grpc", small, headers=["vl-debug:1"])[0], "metadata is no parameter")
         fails("RESOURCE_EXHAUSTED", "ingest.request.max", b.rpc.raw, path=EXPORT, data=large * 2)
         same(413, export(b, "http2", large * 2)[0])
 

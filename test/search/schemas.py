@@ -152,7 +152,7 @@ def _():
         restart_and_load(b)
         same((LARGE, 0), outcome(b, "price:>100", topic="orders"))
         same((0, 0), outcome(b, "amount:>100", topic="orders"))
-        patiently(lambda: set(map(version_of, stripes(b, "logs-0"))) == {6}, "text has notes")
+        patiently(lambda: set(map(version_of, stripes(b, "logs-0"))) == {8}, "text has notes")
 
 
 @scenario("auto judges decoded records; keys need their subject; a batch is decoded in parts")

@@ -21,7 +21,7 @@ void rw_grpc_export_header(struct rw_buf *head, bool is_grpc, struct rw_str name
         rw_buf_printf(head, "POST %.*s HTTP/1.0\r\n", path.n, path.p);
     } else if (name.n > 0 && name.p[0] != ':' && !rw_str_is(name, "content-length") &&
                !rw_str_is(name, "authorization") &&
-               !(is_grpc && rw_str_is(name, "content-encoding"))) {
+               !(is_grpc && (rw_str_is(name, "content-encoding") || rw_text_begins(name, "vl-")))) {
         rw_buf_printf(head, "%.*s: %.*s\r\n", name.n, name.p, value.n, value.p);
     }
 }
