@@ -17,6 +17,7 @@
 #include "broker/route/routes_private.h"
 #include "broker/route/to_leaders.h"
 #include "meta/apache.h"
+#include "meta/restoring.h"
 #include "meta/schemas.h"
 #include "wire/messages.h"
 #include "wire/produce_error.h"
@@ -192,6 +193,11 @@ static void write_window(struct rw_visit *v, struct rw_partition *p)
     const struct rw_schema_rules rules = rw_schema_rules_of(t);
     if (rw_topic_is_registrys(t)) {
         rw_visit_end(v, RW_KERR_INVALID_TOPIC_EXCEPTION);
+        return;
+    }
+    /* As for a Produce request: max.message.bytes=0 alone does not stop unlimited batches. */
+    if (rw_topic_is_being_restored(t)) {
+        rw_visit_end(v, RW_KERR_NOT_ENOUGH_REPLICAS);
         return;
     }
     if (rw_schema_rules_demand(rules) && !rw_schema_rules_eq(rules, a->passed)) {
