@@ -1,10 +1,12 @@
 /* Turns a command's options into changes of settings, and reports the result. */
 #include "cli/admin/alter_configs.h"
 
+#include "admin/restoring.h"
 #include "admin/settings.h"
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/admin/results.h"
+#include "client/admin/configure.h"
 
 struct change_list {
     struct rw_setting_change *at;
@@ -73,11 +75,43 @@ static bool changes_connection_limit(struct change_list list)
     return false;
 }
 
+/* Deleting max.message.bytes abandons a restore or a mirror. Brokers defer a change of that key
+ * alone, because tools that apply declared settings make it too. */
+static int abandon_restores(struct rw_cli_client *client, struct rw_arena *arena,
+                            struct change_list *list)
+{
+    struct rw_str keys[] = {RW_STR_LIT(RW_CLOSING_KEY), RW_STR_LIT(RW_RESTORE_PENDING_KEY)};
+    struct change_list all = {.at = rw_arena_array(arena, 2 * (size_t)list->n, sizeof(*all.at))};
+    if (!all.at)
+        return rw_cli_out_of_memory(client->cli);
+    for (int32_t i = 0; i < list->n; i++) {
+        const struct rw_setting_change *c = &list->at[i];
+        const struct rw_describe_configs_response_resource *settings = NULL;
+        if (rw_str_is(c->key, RW_RESTORE_PENDING_KEY))
+            return RW_EXIT_OK; /* the command itself says what becomes of it */
+        all.at[all.n++] = *c;
+        if (c->operation != RW_SETTING_DELETE || !rw_str_is(c->key, RW_CLOSING_KEY))
+            continue;
+        const int rc = rw_admin_ask_settings(
+            &client->admin, RW_CONTROLLER, (struct rw_settings_query){c->of, keys, RW_COUNT(keys)},
+            arena, &settings);
+        if (rc)
+            return rw_cli_client_fail(client, rc);
+        if (rw_settings_are_restoring(settings))
+            all.at[all.n++] =
+                rw_setting_becomes(c->of, RW_STR_LIT(RW_RESTORE_PENDING_KEY), RW_STR_NULL);
+    }
+    *list = all;
+    return RW_EXIT_OK;
+}
+
 int rw_cli_alter(struct rw_cli_client *client, struct rw_arena *arena, const struct rw_alter *what)
 {
     const bool is_dry = rw_cli_has(client->cli, "dry");
     struct change_list list = {0};
-    const int status = read_changes(client->cli, arena, what, &list);
+    int status = read_changes(client->cli, arena, what, &list);
+    if (!status && what->type == RW_RESOURCE_TOPIC)
+        status = abandon_restores(client, arena, &list);
     if (status)
         return status;
     return rw_results_of_request(client,
