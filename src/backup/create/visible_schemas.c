@@ -14,8 +14,12 @@
 
 #define LEFT_OUT_HIDDEN RW_LEFT_OUT_SCHEMAS ", of subjects that this user may not describe"
 #define LEFT_OUT_NEEDED "schemas that are needed to decode "
+#define LEFT_OUT_UNCHECKED                                                                         \
+    "any hidden schemas of %.*s, which has too many unknown schema ids to check; allow this user " \
+    "Read and DescribeConfigs on _schemas"
 
-enum { PROBES_MAX = 100 }; /* per log: binary values may look as if they named a schema */
+/* For the keys of a log, and again for its values: binary data may look like a schema id. */
+enum { PROBES_MAX = 100 };
 
 struct visible {
     struct rw_cluster_copy *copy;
@@ -24,7 +28,8 @@ struct visible {
     struct rw_arena scratch;
     struct rw_buf target, key, value, batches;
     struct rw_builder builder;
-    int64_t end; /* of the batches */
+    int64_t end;       /* of the batches */
+    bool is_unchecked; /* some records of the current log are */
 };
 
 /* ---- reading the registry ---- */
@@ -108,7 +113,8 @@ static int add_settings(struct visible *v, struct rw_str subject)
         struct rw_err err;
         rw_buf_printf(&v->target, "/%s%s", type == RW_KEY_MODE ? "mode" : "config",
                       subject.p ? "/" : "");
-        rw_url_put_escaped(&v->target, subject);
+        if (subject.p)
+            rw_url_put_escaped(&v->target, subject);
         rc = get(v, &body);
         if (rc == RW_E_NOT_FOUND || rc == RW_E_AUTH)
             rc = RW_OK;
@@ -156,9 +162,10 @@ static void write_target(struct rw_schema_key key, struct rw_buf *out)
 static int check_log(struct visible *v, const struct rw_backup_log *log, int64_t from)
 {
     struct rw_record_reader reader;
-    struct rw_schema_key unknown = {.id = -1};
-    int probes = 0, rc = rw_record_reader_open(&reader, &v->copy->now, log, from);
-    while (rc >= 0 && probes < PROBES_MAX && (rc = rw_record_reader_next(&reader)) == 1)
+    struct rw_schema_key unknown[] = {[RW_RECORD_KEY] = {.id = -1}, [RW_RECORD_VALUE] = {.id = -1}};
+    int probes[RW_RECORD_VALUE + 1] = {0};
+    int rc = rw_record_reader_open(&reader, &v->copy->now, log, from);
+    while (rc >= 0 && (rc = rw_record_reader_next(&reader)) == 1)
         for (int part = RW_RECORD_KEY; rc >= 0 && part <= RW_RECORD_VALUE; part++) {
             struct rw_framed f;
             struct rw_str body;
@@ -167,11 +174,15 @@ static int check_log(struct visible *v, const struct rw_backup_log *log, int64_t
             const struct rw_schema_key key =
                 f.by_guid ? (struct rw_schema_key){-1, f.guid} : (struct rw_schema_key){.id = f.id};
             if (rw_subjects_id(&v->index, key) ||
-                (key.id == unknown.id && rw_uuid_eq(key.guid, unknown.guid)))
+                (key.id == unknown[part].id && rw_uuid_eq(key.guid, unknown[part].guid)))
                 continue;
+            if (probes[part] == PROBES_MAX) {
+                v->is_unchecked = true;
+                continue;
+            }
             write_target(key, &v->target);
-            unknown = key;
-            probes++;
+            unknown[part] = key;
+            probes[part]++;
             rc = get(v, &body);
             rc = rc == RW_E_NOT_FOUND || rc == RW_E_BROKER ? RW_OK : rc ? rc : RW_E_AUTH;
         }
@@ -202,8 +213,16 @@ static int check_records(struct visible *v)
         const struct rw_backup_log *old =
             skips_old ? rw_backup_find(&c->before.manifest, log->name) : NULL;
         const int64_t from = old && rw_uuid_eq(old->topic_id, log->topic_id) ? old->end : 0;
-        const int rc =
-            rw_backup_rank(log->name) == 1 && from < log->end ? check_log(v, log, from) : RW_OK;
+        const char *dash = strrchr(log->name, '-');
+        char unchecked[RW_FACT_BYTES];
+        if (rw_backup_rank(log->name) != 1 || !dash)
+            continue;
+        (void)snprintf(unchecked, sizeof(unchecked), LEFT_OUT_UNCHECKED, (int)(dash - log->name),
+                       log->name);
+        v->is_unchecked = from > 0 && rw_generation_leaves_out(&c->before.manifest, unchecked);
+        int rc = from < log->end ? check_log(v, log, from) : RW_OK;
+        if (!rc && v->is_unchecked)
+            rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "%s", unchecked);
         if (rc == RW_E_CANCELED || rc == RW_E_NOMEM)
             return rc;
         if (rc) {
