@@ -4,8 +4,10 @@ import json
 
 from kit import Broker, errors, main, numbered, same, scenario, spawn, text_of, until, values
 from kit.group_requests import commit
+from kit.letters import reject_all
 from kit.requests import DELETE, OF_TOPIC
-from kit.secured import Secured
+from kit.schemas import framed, record, register
+from kit.secured import Secured, basic
 from kit.txn_requests import Producer
 
 FEW = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
@@ -37,8 +39,8 @@ def copies(b):
     return sorted(topic for topic in b.topics() if topic.startswith("t."))
 
 
-def interrupt_replacing(b):
-    """Kills a restore that waits for the transaction, and returns its producer."""
+def begin_replacing(b):
+    """Returns a restore that waits for a transaction, and that transaction's producer."""
     b.create("t")
     late = Producer(b, "late")
     late.init()
@@ -46,6 +48,11 @@ def interrupt_replacing(b):
     words = ["cluster", "restore", "backup", "t", "-y", "--replace", "-b", b.address]
     run = spawn([b.executable, *words], "out")
     until(lambda: "waiting for an open transaction" in text_of("out"), lambda: text_of("out"))
+    return run, late
+
+
+def interrupt_replacing(b):
+    run, late = begin_replacing(b)
     run.kill()
     run.wait()
     return late
@@ -97,6 +104,100 @@ def _():
     restore(b, "t", "--replace")
     check_restored(b)
     same([], copies(b))
+
+
+@scenario("--replace preserves records that arrive after the seal")
+def _():
+    b = delete_after_backup(Broker(*FEW))
+    run, late = begin_replacing(b)
+    b.configure("t", max_message_bytes=1000, rollway_restore_pending="inherited")
+    b.write("t", ["later"])
+    b.configure("t", max_message_bytes=0, rollway_restore_pending="inherited")
+    until(lambda: b.produce("t", 0, ["x" * 2000])[0] == "NOT_ENOUGH_REPLICAS", "t stays open")
+    same("NONE", late.end(True))
+    same(0, run.wait(), text_of("out"))
+    same(["late", "later"], values(b.read("t.recreated")))
+
+
+@scenario("dead letters wait for a closed topic, and deleting max.message.bytes opens it")
+def _():
+    b = Broker(*FEW, "share.coordinator.state.topic.num.partitions=1")
+    b.create("dead", max_message_bytes=0, rollway_restore_pending=1000)
+    b.create("t")
+    b.write("t", ["rejected"])
+    reject_all(b, "t")
+    until(lambda: b.end("dead") or "dead letters" in b.log(), "no attempt to write them")
+    same(0, b.end("dead"))
+    b.rollway("topic", "alter", "dead", "t", "--delete", "max.message.bytes")
+    until(lambda: b.end("dead") == 1, "no dead letter")
+    b.write("dead", ["x" * 2000])
+
+
+@scenario("--replace checks permissions and warns of ACLs first; the copy keeps DENY rules")
+def _():
+    b = Secured(*FEW)
+    b.allow("deny bob read topic t", "allow eve read topic t.*", *(
+        f"allow ANONYMOUS {right}"
+        for right in ("all topic *", "all group *", "alter cluster", "describe-configs cluster")))
+    delete_after_backup(b).create("t")
+    assert "ClusterAction" in restore(b, "t", "--replace", status=4)
+    same(("NONE", []), (b.produce("t", 0, ["new"])[0], copies(b)))
+    b.allow("allow ANONYMOUS all cluster")
+    plan = restore(b, "t", "--replace", "--no-acls", "--dry")
+    assert "eve has permissions on t.recreated" in plan and "--suffix" not in plan, plan
+    same([], copies(b))
+    restore(b, "t", "--replace", "--no-acls")
+    assert "t.recreated" in b.rollway("acl", "list")
+
+
+@scenario("a restore of all topics names the command that replaces an empty namesake")
+def _():
+    b = Broker(*FEW)
+    b.create("t")
+    b.rollway("cluster", "backup", "backup")
+    b.delete("t")
+    delete_after_backup(b).create("t")
+    for _ in range(10):
+        b.rollway("cluster", "backup", "backup")
+    for more in [], ["--replace"]:
+        advice = restore(b, *more).split("deleted topic, run: rollway ")[1].splitlines()[0]
+    b.rollway(*advice.split(), "-y")
+    check_restored(b)
+    same([], copies(b))
+    b.rollway("cluster", "backup", "backup")
+    assert "recreated" not in restore(b)
+
+
+@scenario("--replace restores the settings of a topic that had no records, once")
+def _():
+    b = Broker(*FEW)
+    b.create("t", rollway_mask_fields="password")
+    b.rollway("cluster", "backup", "backup")
+    b.delete("t")
+    b.create("t")
+    b.write("t", ["new"])
+    for more in ["t"], ["t"], []:
+        restore(b, "--replace", *more)
+        b.write("t", ["password=secret"])
+    same(["password=***"] * 3, values(b.read("t")))
+    same((["t.recreated"], ["new"]), (copies(b), values(b.read("t.recreated"))))
+
+
+@scenario("binary keys hide no missing schema from a backup, which reports what it cannot check")
+def _():
+    b = Secured("rollway.http.schemas=on")
+    register(b, "hidden", record("a"), basic("admin"))
+    b.allow(*(f"allow ANONYMOUS {right}" for right in (
+        "all topic t", "describe cluster", "describe-configs cluster")))
+    b.create("t")
+    for number in range(2, 103):
+        b.write("t", ["plain"], key=framed(number, b"abc").decode())
+    for _ in range(2):
+        done = b.try_rollway("cluster", "backup", "backup")
+        same((0, True), (done.returncode, "hidden schemas of t," in done.stderr), done.stderr)
+    b.write("t", [framed(1).decode()])
+    done = b.try_rollway("cluster", "backup", "another")
+    same((7, True), (done.returncode, "needed to decode t-0" in done.stderr), done.stderr)
 
 
 @scenario("a backup during a restore does not cost the committed offsets")

@@ -2,6 +2,7 @@
  * it is newer, and the nodes and this restore may be logged in with it. */
 #include "backup/plan/planning.h"
 
+#include "admin/recreated.h"
 #include "base/assert.h"
 #include "base/bisect.h"
 #include "base/order.h"
@@ -31,6 +32,12 @@ static bool applies_to(const struct rw_acl *acl, const char *topic)
     return rw_acl_passes(acl, &filter);
 }
 
+/* The copy that --replace makes, to which neither --suffix nor --no-acls applies. */
+static bool copies_namesake(const struct rw_planning *p)
+{
+    return rw_str_is(rw_str(p->saved->moment), RW_RECREATED);
+}
+
 /* Those that allow count too, because a topic without any ACL may be open to everybody. */
 static void protect_copy(struct rw_planning *p, const struct rw_planned_topic *t, struct acls from,
                          struct acls *added)
@@ -44,11 +51,12 @@ static void protect_copy(struct rw_planning *p, const struct rw_planned_topic *t
             acl.name = rw_str(t->is->name);
             add_if_absent(p, added, acl);
         } else if (acl.permission == RW_ACL_ALLOW && acl.pattern == RW_ACL_PREFIXED) {
-            rw_planning_warn(p,
-                             "%.*s has permissions on %s, by the prefix %.*s, which %s lacks; "
-                             "choose another --suffix to avoid that",
-                             acl.principal.n, acl.principal.p, t->is->name, acl.name.n, acl.name.p,
-                             t->was->name);
+            rw_planning_warn(
+                p,
+                "%.*s has permissions on %s, by the prefix %.*s, which %s lacks; "
+                "%s to avoid that",
+                acl.principal.n, acl.principal.p, t->is->name, acl.name.n, acl.name.p, t->was->name,
+                copies_namesake(p) ? "add a DENY rule for the copy" : "choose another --suffix");
         }
     }
 }
@@ -73,7 +81,7 @@ static void add_acls(struct rw_planning *p)
                 t->is->name, t->was->name);
         protect_copy(p, t, present, &added);
         protect_copy(p, t, restored, &added);
-        if (added.n > before)
+        if (added.n > before && !copies_namesake(p))
             rw_planning_warn(p, "%s gets the ACLs that name %s; --no-acls leaves them out",
                              t->is->name, t->was->name);
     }

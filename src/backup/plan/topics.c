@@ -186,12 +186,22 @@ bool rw_topic_is_replaceable(const struct rw_saved_topic *was, const struct rw_p
            !names_id(rw_known_own(was->settings, RW_SOURCE_KEY), is->id);
 }
 
+static bool has_records(const struct rw_saved_topic *was)
+{
+    for (int32_t i = 0; i < was->n_partitions; i++)
+        if (was->partitions[i].start < was->partitions[i].end)
+            return true;
+    return false;
+}
+
 bool rw_topic_needs_replacing(const struct rw_saved_cluster *saved,
                               const struct rw_saved_topic *was, const struct rw_present_topic *is)
 {
+    /* Every namesake has all the records of an empty topic, but not its settings. */
+    const bool is_unproven = !has_records(was) && !rw_topic_is_original_of(was, is);
     return rw_topic_is_replaceable(was, is) &&
            (saved->records == RW_RECORDS_ARE_TAKEN_UP ||
-            (is_unfinished(was, is) && !rw_topic_descends_from(was, is)) ||
+            ((is_unproven || is_unfinished(was, is)) && !rw_topic_descends_from(was, is)) ||
             objection_to_existing(saved, &(struct rw_planned_topic){was, .is = is}));
 }
 

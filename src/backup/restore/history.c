@@ -5,7 +5,10 @@
 #include "admin/restoring.h"
 #include "backup/plan/objects.h"
 #include "backup/restore/steps.h"
+#include "base/bisect.h"
 #include "meta/restoring.h"
+
+enum { RECENT_GENERATIONS = 8, WARNINGS_MAX = 10 };
 
 int rw_history_load(const struct rw_backup_history *h, size_t index,
                     struct rw_generation_source *into)
@@ -56,16 +59,20 @@ size_t rw_history_last_with(const struct rw_backup_history *h, size_t end, const
 }
 
 /* A restore gives a topic a new id too, but that topic has the old records. */
+static bool is_created_by_clients(const struct rw_meta_topic *t)
+{
+    const struct rw_str origin = rw_topic_own_value(t, RW_STR_LIT(RW_RESTORE_ORIGIN_KEY));
+    return rw_topic_own_value(t, RW_STR_LIT(RW_SOURCE_KEY)).n <= 0 &&
+           (origin.n <= 0 || rw_origin_is_recreated(origin));
+}
+
 static bool was_created_by_clients(const struct rw_backup_history *h, size_t index,
                                    const char *topic)
 {
     struct rw_generation_source s;
     const struct rw_meta_topic *t =
         rw_history_load(h, index, &s) ? NULL : rw_meta_topic(&s.meta, rw_str(topic));
-    const struct rw_str origin =
-        t ? rw_topic_own_value(t, RW_STR_LIT(RW_RESTORE_ORIGIN_KEY)) : RW_STR_NULL;
-    const bool result = t && rw_topic_own_value(t, RW_STR_LIT(RW_SOURCE_KEY)).n <= 0 &&
-                        (origin.n <= 0 || rw_origin_is_recreated(origin));
+    const bool result = t && is_created_by_clients(t);
     rw_history_unload(&s);
     return result;
 }
@@ -114,4 +121,80 @@ int rw_history_of_unfinished(struct rw_restore *r, const struct rw_backup_histor
     }
     rw_backup_deinit(&newest.manifest);
     return rc;
+}
+
+/* ---- all topics at once ---- */
+
+/* `fact` is what follows the name in an RW_FACT_TOPIC. Kafka before 2.8 has no topic ids. */
+static bool names_other_id(struct rw_str fact, struct rw_uuid id)
+{
+    struct rw_uuid found;
+    return fact.n > 0 && rw_uuid_parse(rw_text_cut(&fact, ' '), &found) &&
+           !rw_uuid_is_zero(found) && !rw_uuid_eq(found, id);
+}
+
+static bool has_predecessor(const struct rw_backup_history *h, size_t index,
+                            const struct rw_saved_topic *t)
+{
+    struct rw_loaded_generation g;
+    const bool result =
+        !rw_generation_load(h->copy, h->path, &h->all.at[index], &g) &&
+        names_other_id(rw_str(rw_backup_fact_of(&g.manifest, RW_FACT_TOPIC, rw_str(t->name))),
+                       t->id);
+    rw_backup_deinit(&g.manifest);
+    return result;
+}
+
+/* The saved topic that clients have created in place of the one in this fact. NULL: none. */
+static const struct rw_saved_topic *find_recreated(const struct rw_restore *r, struct rw_str fact)
+{
+    const struct rw_meta_topic *t = rw_meta_topic(&r->source->meta, rw_text_cut(&fact, ' '));
+    if (!t || !names_other_id(fact, t->id) || !is_created_by_clients(t) ||
+        rw_str_is(rw_str(r->audit_topic), t->name))
+        return NULL;
+    return rw_saved_topic(&r->saved, t->name);
+}
+
+/* The generation `with` has the deleted topic, and the later one `without` does not. */
+static void warn_of_topic(const struct rw_restore *r, const struct rw_saved_topic *t, size_t with,
+                          size_t without)
+{
+    const struct rw_backup_history *h = r->source->history;
+    const size_t last =
+        with + RW_BISECT(i, without - with - 1, has_predecessor(h, with + 1 + i, t));
+    rw_admin_tell(r->caller->admin,
+                  "warning: this generation has a recreated %s; to restore the deleted topic, run: "
+                  "rollway cluster restore --replace --generation %s %s %s",
+                  t->name, h->all.at[last].id, h->path, t->name);
+}
+
+int rw_history_warn_of_recreated(struct rw_restore *r)
+{
+    const struct rw_backup_history *h = r->source->history;
+    bool *is_found = rw_restore_array(r, r->saved.n_topics, sizeof(*is_found));
+    size_t n_found = 0;
+    if (!is_found)
+        return rw_restore_no_memory(r);
+    for (size_t later = r->source->index, index; later > 0; later = index) {
+        const size_t age = r->source->index - later, step = age < RECENT_GENERATIONS ? 1 : age;
+        struct rw_loaded_generation g;
+        const char *fact;
+        index = later > step ? later - step : 0;
+        const int rc = rw_generation_load(h->copy, h->path, &h->all.at[index], &g);
+        for (size_t at = 0; !rc && (fact = rw_backup_next_fact(&g.manifest, RW_FACT_TOPIC, &at));) {
+            const struct rw_saved_topic *t = find_recreated(r, rw_str(fact));
+            if (!t || is_found[t - r->saved.topics])
+                continue;
+            is_found[t - r->saved.topics] = true;
+            if (++n_found <= WARNINGS_MAX)
+                warn_of_topic(r, t, index, later);
+        }
+        rw_backup_deinit(&g.manifest);
+    }
+    if (n_found > WARNINGS_MAX)
+        rw_admin_tell(
+            r->caller->admin,
+            "warning: %zu more topics were recreated; to check a topic, name it and give --dry",
+            n_found - WARNINGS_MAX);
+    return RW_OK;
 }

@@ -28,3 +28,7 @@ RW_MUST int rw_history_of_topic(struct rw_restore *r, const struct rw_backup_his
 /* The generation of an unfinished restore, if all later ones were made during that restore. */
 RW_MUST int rw_history_of_unfinished(struct rw_restore *r, const struct rw_backup_history *h,
                                      size_t *ret_index);
+
+/* Warns of the saved topics that clients had recreated, if a generation has the deleted topic. It
+ * reads O(log n) manifests, so it may miss a topic that existed briefly and long ago. */
+RW_MUST int rw_history_warn_of_recreated(struct rw_restore *r);

@@ -4,7 +4,10 @@
  * The original is deleted afterwards, so its end must be final. The high watermark is no proof: the
  * leader may not know yet that the topic is closed, or may still be replicating a write. But it
  * accepts a restored batch only in a closed topic and at its log end offset, so an empty batch that
- * is acknowledged there seals the partition. Only transaction markers can follow it.
+ * is acknowledged there seals the partition.
+ *
+ * Records can still follow the seal: an older broker appends dead letters, or an operator opens the
+ * topic for a while. So all partitions are sealed and read again, until a pass finds no record.
  */
 #include "backup/restore/steps.h"
 
@@ -14,6 +17,8 @@
 #include "client/admin/one_topic.h"
 #include "client/consumer.h"
 
+enum { PASSES_MAX = 4 };
+
 struct preserving {
     struct rw_admin *admin;
     struct rw_topic *from, *to;
@@ -22,7 +27,8 @@ struct preserving {
     struct rw_batcher batcher;
     struct rw_batch_writer writer;
     struct rw_write_partition out;
-    bool may_retry; /* after the last failure */
+    bool found_records; /* in this pass */
+    bool may_retry;     /* after the last failure */
 };
 
 static int find_topic(struct rw_admin *a, const struct rw_present_topic *t,
@@ -102,8 +108,10 @@ static int copy_records(struct preserving *p)
     rc = rc ? rc : begin_writing(p, p->to, &copied);
     struct rw_live_reader reader = {
         .range = {p->admin, p->from, p->partition, rw_max(start, copied), p->sealed_at}};
-    while (!rc && (rc = rw_live_reader_next(&reader)) == 1)
+    while (!rc && (rc = rw_live_reader_next(&reader)) == 1) {
+        p->found_records = true;
         rc = rw_batcher_add_record(&p->batcher, &reader.records.batch, &reader.record);
+    }
     /* The reader also ends at the last stable offset, which may be lower on a new leader. */
     if (!rc && reader.fetched && reader.fetched->position < p->sealed_at)
         rc = rw_client_fail(p->admin->err, RW_E_AGAIN, "%s-%d was not read to its end",
@@ -113,6 +121,27 @@ static int copy_records(struct preserving *p)
     return rc ? rc : rw_batcher_reach(&p->batcher, 0);
 }
 
+static int copy_partitions(struct preserving *p, const struct rw_present_topic *from,
+                           const struct rw_present_topic *to)
+{
+    int rc = RW_OK;
+    p->found_records = false;
+    for (p->partition = 0; !rc && p->partition < from->n_partitions; p->partition++) {
+        struct rw_retry retry = rw_retry(p->admin->cluster, RW_FOR_AN_OUTAGE);
+        p->sealed_at = -1;
+        do {
+            p->may_retry = false;
+            rc = find_topic(p->admin, from, &p->from);
+            rc = rc ? rc : find_topic(p->admin, to, &p->to);
+            rc = rc || p->sealed_at >= 0 ? rc : seal(p);
+            rc = rc ? rc : await_transactions(p);
+            rc = rc ? rc : copy_records(p);
+        } while (rc && p->may_retry && rw_retry_again(&retry));
+        rc = rw_retry_result(&retry, rc);
+    }
+    return rc;
+}
+
 int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topic *from,
                                 const struct rw_present_topic *to)
 {
@@ -120,19 +149,13 @@ int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topi
     int rc = RW_OK;
     rw_builder_init(&p.batcher.builder);
     rw_batch_writer_init(&p.writer, a->cluster);
-    for (; !rc && p.partition < from->n_partitions; p.partition++) {
-        struct rw_retry retry = rw_retry(a->cluster, RW_FOR_AN_OUTAGE);
-        p.sealed_at = -1;
-        do {
-            p.may_retry = false;
-            rc = find_topic(a, from, &p.from);
-            rc = rc ? rc : find_topic(a, to, &p.to);
-            rc = rc || p.sealed_at >= 0 ? rc : seal(&p);
-            rc = rc ? rc : await_transactions(&p);
-            rc = rc ? rc : copy_records(&p);
-        } while (rc && p.may_retry && rw_retry_again(&retry));
-        rc = rw_retry_result(&retry, rc);
-    }
+    for (int pass = 0; !rc && (pass < 2 || p.found_records); pass++)
+        rc = pass < PASSES_MAX
+                 ? copy_partitions(&p, from, to)
+                 : rw_admin_refuse(a, RW_E_EXISTS,
+                                   "stop the share groups that send dead letters to it, and run "
+                                   "the command again",
+                                   "%s is closed, but still gets records", from->name);
     rw_batch_writer_deinit(&p.writer);
     rw_builder_deinit(&p.batcher.builder);
     return rc;

@@ -10,6 +10,7 @@
  */
 #include "backup/restore/steps.h"
 
+#include "admin/nodes.h"
 #include "admin/recreated.h"
 #include "admin/restoring.h"
 #include "base/assert.h"
@@ -74,11 +75,47 @@ static int choose_copy(struct rw_restore *r, const struct rw_present_topic *name
     return ret_copy->name ? RW_OK : rw_restore_no_memory(r);
 }
 
+/* ---- permissions ---- */
+
+static int check_topic_permissions(struct rw_restore *r, const char *topic)
+{
+    struct rw_admin *a = r->caller->admin;
+    const struct rw_str name = rw_str(topic);
+    const int32_t needed =
+        1 << RW_OP_READ | 1 << RW_OP_WRITE | 1 << RW_OP_DELETE | 1 << RW_OP_ALTER_CONFIGS;
+    void *response = NULL;
+    const int rc = rw_admin_ask(a, RW_ANY_NODE, rw_build_describe_topics(&r->arena, &name, 1, true),
+                                &response);
+    const struct rw_metadata_response *m = response;
+    if (!rc && m->n_topics == 1 && !m->topics->error_code &&
+        m->topics->topic_authorized_operations >= 0 &&
+        (m->topics->topic_authorized_operations & needed) != needed)
+        return rw_admin_refuse(a, RW_E_AUTH, NULL,
+                               "--replace needs Read, Write, Delete and AlterConfigs on %s", topic);
+    return rc;
+}
+
+/* Without Describe, the cluster reports no operations and hides the ACLs that the copy needs. */
+static int check_permissions(struct rw_restore *r, const char *topic)
+{
+    struct rw_admin *a = r->caller->admin;
+    const int32_t needed = 1 << RW_OP_DESCRIBE | 1 << RW_OP_CLUSTER_ACTION;
+    void *response = NULL;
+    const int rc =
+        rw_admin_ask(a, RW_ANY_NODE, rw_build_describe_cluster_operations(&r->arena), &response);
+    const struct rw_describe_cluster_response *m = response;
+    if (!rc && (m->cluster_authorized_operations & needed) != needed)
+        return rw_admin_refuse(a, RW_E_AUTH, NULL,
+                               "--replace needs Describe and ClusterAction on the cluster");
+    return rc ? rc : check_topic_permissions(r, topic);
+}
+
 /* ---- 1. creating the copy ---- */
 
-/* It is planned like a restore under another name. Nothing in it expires or is compacted. */
+/* It is planned like a restore under another name. Nothing in it expires or is compacted.
+ * --no-acls is about the saved ACLs, so the copy gets those of the namesake in any case. */
 static int create_copy(struct rw_restore *r, const struct rw_present_topic *namesake,
-                       const char *name, int32_t replicas)
+                       const char *name, int32_t replicas, bool is_dry)
 {
     struct rw_known_setting settings[] = {
         {RW_STR_LIT("cleanup.policy"), RW_STR_LIT("delete"), RW_SETTING_IS_OWN},
@@ -93,10 +130,11 @@ static int create_copy(struct rw_restore *r, const struct rw_present_topic *name
         .settings = {settings, RW_COUNT(settings)}};
     struct rw_restore copy = {
         r->caller,
-        {.suffix = name + strlen(namesake->name),
-         .accepts_fewer_replicas = true,
-         .no_acls = r->args.no_acls && !r->is_newer},
+        {.suffix = name + strlen(namesake->name), .accepts_fewer_replicas = true},
         .saved = {RW_RECORDS_ARE_COPIED, RW_RECREATED, .topics = &was, .n_topics = 1}};
+    if (is_dry && !r->args.no_acls) /* the cluster will have these by then */
+        copy.saved.access = (struct rw_saved_access){.acls = r->saved.access.acls,
+                                                     .n_acls = r->saved.access.n_acls};
     int rc = was.partitions ? rw_restore_survey_topics(&copy) : rw_restore_no_memory(r);
     if (!rc && copy.present.topics->exists)
         rc = rw_admin_refuse(r->caller->admin, RW_E_EXISTS, "run the command again",
@@ -106,11 +144,28 @@ static int create_copy(struct rw_restore *r, const struct rw_present_topic *name
         rc = rw_restore_no_memory(r);
     for (size_t i = 0; !rc && i < copy.plan.warnings.n; i++)
         rw_admin_tell(r->caller->admin, "%s", copy.plan.warnings.at[i]);
-    for (size_t i = 0; !rc && i < copy.plan.n_actions; i++)
+    for (size_t i = 0; !rc && !is_dry && i < copy.plan.n_actions; i++)
         if (copy.plan.actions[i].kind == RW_DO_ADD_ACLS ||
             copy.plan.actions[i].kind == RW_DO_CREATE)
             rc = rw_restore_act(&copy, i, i + 1);
     rw_arena_deinit(&copy.arena);
+    return rc;
+}
+
+int rw_restore_check_replacing(struct rw_restore *r)
+{
+    int rc = RW_OK;
+    for (size_t i = 0; !rc && i < r->plan.n_topics; i++) {
+        const struct rw_planned_topic *t = &r->plan.topics[i];
+        struct rw_present_topic namesake, copy;
+        if (t->fate != RW_TOPIC_CREATED || !t->is->is_replaced)
+            continue;
+        if ((rc = rw_restore_describe_topic(r, t->is->name, &namesake)) || !namesake.exists)
+            continue;
+        rc = check_permissions(r, namesake.name);
+        rc = rc ? rc : choose_copy(r, &namesake, &copy);
+        rc = rc || copy.exists ? rc : create_copy(r, &namesake, copy.name, t->replicas, true);
+    }
     return rc;
 }
 
@@ -192,16 +247,7 @@ static int check_replaceable(struct rw_restore *r, const struct rw_action *creat
     const struct rw_topic_spec trial = {rw_str(free_name), t->was->n_partitions,
                                         (int16_t)t->replicas, creation->settings.at,
                                         (int32_t)creation->settings.n};
-    const int32_t needed = 1 << RW_OP_READ | 1 << RW_OP_WRITE | 1 << RW_OP_DELETE;
-    void *response = NULL;
-    const int rc =
-        rw_admin_ask(a, RW_ANY_NODE,
-                     rw_build_describe_topics(&r->arena, &creation->of.name, 1, true), &response);
-    const struct rw_metadata_response *m = response;
-    if (!rc && m->n_topics == 1 && m->topics->topic_authorized_operations >= 0 &&
-        (m->topics->topic_authorized_operations & needed) != needed)
-        return rw_admin_refuse(a, RW_E_AUTH, NULL,
-                               "replacing %s needs Read, Write and Delete on it", t->is->name);
+    const int rc = check_permissions(r, t->is->name);
     return rc ? rc
               : rw_admin_demand(a, RW_CONTROLLER,
                                 rw_build_create_topics(&r->arena, &trial, 1, true), free_name,
@@ -219,11 +265,12 @@ static int remove_namesake(struct rw_restore *r, const struct rw_action *creatio
     int rc = choose_copy(r, namesake, &copy);
     if (!rc && !copy.exists) {
         rc = check_replaceable(r, creation, copy.name);
-        rc = rc ? rc : create_copy(r, namesake, copy.name, replicas);
+        rc = rc ? rc : create_copy(r, namesake, copy.name, replicas, false);
     }
     rc =
         rc ? rc
            : rw_admin_await_topic(a, copy.name, namesake->n_partitions, RW_FOR_AN_OUTAGE, &created);
+    rc = rc ? rc : check_topic_permissions(r, copy.name);
     if (rc)
         return rc;
     copy.id = created->id;

@@ -20,6 +20,7 @@ static int prepare_one(struct rw_restore *r)
     rc = rc ? rc : rw_restore_survey_damage(r);
     rc = rc ? rc : rw_restore_survey_access(r);
     rc = rc ? rc : make_plan(r);
+    rc = rc ? rc : rw_restore_check_replacing(r);
     rc = rc ? rc : rw_restore_add_schemas(r, true);
     const bool has_owner = !r->source && r->args.takes_over && r->saved.n_topics > 0;
     return rc || !has_owner ? rc : rw_restore_check_owners(r);

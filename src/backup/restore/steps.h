@@ -100,6 +100,8 @@ RW_MUST int rw_restore_copy_records(struct rw_restore *r, size_t topic);
 RW_MUST int rw_restore_await_records(struct rw_restore *r, int code);
 /* replace.c: an RW_DO_CREATE of a restore that replaces namesakes. */
 RW_MUST int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *creation);
+/* Before the confirmation: checks permissions, and warns if a copy would be open to more users. */
+RW_MUST int rw_restore_check_replacing(struct rw_restore *r);
 /* Opens the copies of the topic's deleted namesakes. */
 RW_MUST int rw_restore_release_copies(struct rw_restore *r, const char *topic);
 /* Of the namesake with this id: 1, 0 or a result code. */

@@ -242,6 +242,8 @@ static int show_plan(struct command *c, struct rw_restore *r)
     if (is_point_in_time)
         warn_of_newer_records(c->cli, &r->plan);
     rc = rw_restore_tell_warnings(r);
+    if (!rc && c->named && r->args.n_topics == 0)
+        rc = rw_history_warn_of_recreated(r);
     return rc ? status_of(c, rc) : RW_EXIT_OK;
 }
 
