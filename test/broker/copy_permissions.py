@@ -83,13 +83,24 @@ def _():
                 *(f"allow ann describe {what}" for what in ("cluster", "topic *", "group *")))
     output = messages(new, *words, status=7)
     for needed in ("Read on t at the source", "Write on t", "Delete on t", "AlterConfigs on t",
-                   "Read on g", "ClusterAction"):
+                   "needs Read on g", "needs Read on t in", "ClusterAction"):
         assert needed in output, output
     for b in old, new:
         b.allow(*(f"allow ann all {what}" for what in ("cluster", "topic *", "group *")))
-    messages(new, *words)
-    assert "t" not in new.topics()
-    same([], new.ask("ListGroups", 2)["groups"])
+    before = set(old.topics()), set(new.topics())
+    assert "__consumer_offsets" not in before[1]
+    assert "this user" not in messages(new, *words)
+    same(before, (set(old.topics()), set(new.topics())))
+    # The status is 7 only once the mirror itself fails.
+    new.allow("deny ann delete topic t", "deny ann alter-configs topic t")
+    assert "lacks Delete on t" in messages(new, *words)
+    mirror = Mirror(old, new, "--from-config", "ann", "--command-config", "ann")
+    mirror.until(lambda: new.committed("g", "t", [0])[0] == 1, "the offset does not follow")
+    mirror.until(lambda: mirror.metric("faults") == 0, "the mirror fails")
+    old.delete_records("t", 0, 1)
+    mirror.says("moving the start of a copy")
+    mirror.stop()
+    assert "needs Delete on t" in messages(new, *words, status=7)
     # A broker that is down does not hide that another one rejects the password.
     pathlib.Path("wrong").write_text(pathlib.Path("ann").read_text().replace("-secret", ""))
     messages(new, *words[:-1], "wrong", status=4)

@@ -5,6 +5,7 @@
 #include "admin/nodes.h"
 #include "admin/outcomes.h"
 #include "admin/topics.h"
+#include "backup/mirror/name_list.h"
 #include "client/old_format.h"
 
 enum { FETCH_BYTES = 64 << 10, FETCH_WAIT_MS = 100, POLL_US = 200000 };
@@ -71,24 +72,29 @@ static int check_source(struct rw_mirror *m)
 /* ---- this cluster ---- */
 
 /* A broker lists no permissions for a topic or group that does not exist yet, but it authorizes a
- * request before it looks at the partition. A request for this one stores nothing, though like any
- * request about a group it may create __consumer_offsets. */
+ * request before it looks at the partition. A request for this one changes nothing. */
 enum { NO_PARTITION = INT32_MAX };
 
-static void tell_if_denied(struct rw_mirror *m, int error, const char *operation, const char *name)
+/* Only a permission without which the mirror would fail now is a fault. */
+static void tell_missing(struct rw_mirror *m, const char *operation, const char *name, bool is_due)
 {
-    if (error == RW_KERR_TOPIC_AUTHORIZATION_FAILED || error == RW_KERR_GROUP_AUTHORIZATION_FAILED)
+    if (is_due)
         rw_restore_fault(&m->once, NULL, "this user needs %s on %s in this cluster", operation,
                          name);
+    else
+        rw_admin_tell(
+            &m->target,
+            "warning: this user lacks %s on %s in this cluster, which the mirror may need later",
+            operation, name);
 }
 
 static int try_request(struct rw_mirror *m, struct rw_admin_request request, const char *operation,
-                       const char *name)
+                       const char *name, bool is_due)
 {
     void *response = NULL;
     const int rc = rw_admin_ask(&m->target, RW_ANY_NODE, request, &response);
-    if (!rc)
-        tell_if_denied(m, rw_outcomes_refusal(&request, response).error, operation, name);
+    if (!rc && rw_outcomes_refusal(&request, response).error == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
+        tell_missing(m, operation, name, is_due);
     return rc;
 }
 
@@ -104,38 +110,75 @@ static int try_writing(struct rw_mirror *m, const char *name, struct rw_arena *a
     const int rc = rw_cluster_call(m->target.cluster, RW_ANY_NODE, RW_API_PRODUCE, WITH_NAMES,
                                    &request, false, arena, &response, m->target.err);
     const struct rw_produce_response *r = response;
-    if (!rc && r->n_responses == 1 && r->responses->n_partition_responses == 1)
-        tell_if_denied(m, r->responses->partition_responses->error_code, "Write", name);
+    if (!rc && r->n_responses == 1 && r->responses->n_partition_responses == 1 &&
+        r->responses->partition_responses->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
+        tell_missing(m, "Write", name, true);
     return rc;
 }
 
-static int try_committing(struct rw_mirror *m, const char *group, const char *name,
-                          struct rw_arena *arena)
+/* DescribeProducers needs Read, as fetching and committing do. */
+static int try_reading(struct rw_mirror *m, const char *name, bool is_due, struct rw_arena *arena)
 {
-    enum { WITH_NAMES = 8 };
-    struct rw_offset_commit_request_partition partition = {.partition_index = NO_PARTITION};
-    struct rw_offset_commit_request_topic topic = {
-        .name = rw_str(name), .n_partitions = 1, .partitions = &partition};
-    struct rw_offset_commit_request request;
+    int32_t partition = NO_PARTITION;
+    struct rw_describe_producers_request_topic topic = {
+        .name = rw_str(name), .n_partition_indexes = 1, .partition_indexes = &partition};
+    const struct rw_describe_producers_request request = {.n_topics = 1, .topics = &topic};
     void *response = NULL;
-    rw_offset_commit_request_init(&request);
-    request.group_id = rw_str(group);
-    request.n_topics = 1;
-    request.topics = &topic;
-    const int rc = rw_cluster_call(m->target.cluster, RW_ANY_NODE, RW_API_OFFSET_COMMIT, WITH_NAMES,
+    const int rc = rw_cluster_call(m->target.cluster, RW_ANY_NODE, RW_API_DESCRIBE_PRODUCERS, 0,
                                    &request, false, arena, &response, m->target.err);
-    const struct rw_offset_commit_response *r = response;
-    if (!rc && r->n_topics == 1 && r->topics->n_partitions == 1) {
-        const int error = r->topics->partitions->error_code;
-        tell_if_denied(m, error, "Read",
-                       error == RW_KERR_GROUP_AUTHORIZATION_FAILED ? group : name);
-    }
+    const struct rw_describe_producers_response *r = response;
+    if (!rc && r->n_topics == 1 && r->topics->n_partitions == 1 &&
+        r->topics->partitions->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
+        tell_missing(m, "Read", name, is_due);
     return rc;
+}
+
+/* An empty ShareAcknowledge needs the same permission as OffsetCommit, which would create
+ * __consumer_offsets. */
+static int check_group(struct rw_mirror *m, const char *group, struct rw_arena *arena)
+{
+    const struct rw_share_acknowledge_request request = {.group_id = rw_str(group),
+                                                         .member_id = RW_STR_NULL};
+    void *response = NULL;
+    const int rc = rw_cluster_call(m->target.cluster, RW_ANY_NODE, RW_API_SHARE_ACKNOWLEDGE, 1,
+                                   &request, false, arena, &response, m->target.err);
+    const struct rw_share_acknowledge_response *r = response;
+    if (!rc && r->error_code == RW_KERR_GROUP_AUTHORIZATION_FAILED)
+        tell_missing(m, "Read", group, true);
+    return rc == RW_E_UNSUPPORTED ? RW_OK : rc;
+}
+
+static bool needs_trimming(const struct rw_planned_topic *t)
+{
+    for (int32_t i = 0; i < t->was->n_partitions; i++)
+        if (t->was->partitions[i].start > rw_max(0, t->is->starts[i]))
+            return true;
+    return false;
+}
+
+/* To compare the copy's last record, or to commit an offset. */
+static bool needs_reading(const struct rw_saved_cluster *saved, const struct rw_planned_topic *t)
+{
+    for (int32_t i = 0; i < t->was->n_partitions; i++)
+        if (t->is->ends[i] > t->is->starts[i])
+            return true;
+    for (size_t i = 0; i < saved->n_positions; i++)
+        if (&saved->topics[saved->positions[i].topic] == t->was)
+            return true;
+    return false;
+}
+
+static bool needs_altering(const struct rw_mirror *m, const struct rw_planned_topic *t)
+{
+    const struct rw_str patterns = rw_known_own(t->is->settings, RW_MIRROR_EXCLUDE_KEY);
+    return (t->is->exists && t->gets.n > 0) ||
+           !rw_name_list_covers(patterns, rw_str(m->args.excluded));
 }
 
 static int check_topic(struct rw_mirror *m, const struct rw_planned_topic *t,
                        struct rw_arena *arena)
 {
+    const struct rw_saved_cluster *saved = &m->round->restore.saved;
     const char *name = t->is->name;
     const struct rw_topic_spec spec = {rw_str(name), t->was->n_partitions, (int16_t)t->replicas,
                                        t->gets.at, (int32_t)t->gets.n};
@@ -149,21 +192,39 @@ static int check_topic(struct rw_mirror *m, const struct rw_planned_topic *t,
             rw_admin_demand(&m->target, RW_CONTROLLER,
                             rw_build_create_topics(arena, &spec, 1, only_validates), name, NULL));
     int rc = try_request(m, rw_build_alter_settings(arena, &change, 1, only_validates),
-                         "AlterConfigs", name);
-    rc = rc ? rc : try_request(m, rw_build_delete_records(arena, &none, 1), "Delete", name);
+                         "AlterConfigs", name, needs_altering(m, t));
+    if (!rc && rw_saved_has_policy(saved, t->was, "delete"))
+        rc = try_request(m, rw_build_delete_records(arena, &none, 1), "Delete", name,
+                         needs_trimming(t));
+    rc = rc ? rc : try_reading(m, name, needs_reading(saved, t), arena);
     return rc ? rc : try_writing(m, name, arena);
 }
 
 static int check_cluster(struct rw_mirror *m, struct rw_arena *arena)
 {
-    const int32_t needed = 1 << RW_OP_ALTER | 1 << RW_OP_CLUSTER_ACTION;
+    const struct rw_restore_plan *plan = &m->round->restore.plan;
+    bool writes = false, begins = false;
+    for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++) {
+        writes |= rw_topic_is_written(t);
+        begins |= rw_topic_is_written(t) && !rw_known_are_mirroring(t->is->settings);
+    }
     void *response = NULL;
     const int rc = rw_admin_ask(&m->target, RW_ANY_NODE,
                                 rw_build_describe_cluster_operations(arena), &response);
     const struct rw_describe_cluster_response *r = response;
-    if (!rc && (r->cluster_authorized_operations & needed) != needed)
-        rw_restore_fault(&m->once, NULL, "this user needs Alter and ClusterAction on this cluster");
-    return rc;
+    if (rc)
+        return rc;
+    const int32_t allowed = r->cluster_authorized_operations;
+    if (!(allowed & 1 << RW_OP_DESCRIBE)) {
+        rw_admin_tell(&m->target, "warning: without Describe on this cluster, Alter and "
+                                  "ClusterAction on it cannot be checked");
+        return RW_OK;
+    }
+    if (!(allowed & 1 << RW_OP_ALTER))
+        tell_missing(m, "Alter", "the cluster resource", begins);
+    if (!(allowed & 1 << RW_OP_CLUSTER_ACTION))
+        tell_missing(m, "ClusterAction", "the cluster resource", writes);
+    return RW_OK;
 }
 
 int rw_mirror_preflight(struct rw_mirror *m)
@@ -179,8 +240,9 @@ int rw_mirror_preflight(struct rw_mirror *m)
     for (size_t i = 0; !rc && i < r->saved.n_positions; i++) {
         const struct rw_saved_position *p = &r->saved.positions[i];
         rw_arena_reset(&scratch);
-        if (i == 0 || p->topic != p[-1].topic || strcmp(p->group, p[-1].group) != 0)
-            rc = try_committing(m, p->group, r->saved.topics[p->topic].name, &scratch);
+        if (rw_topic_is_written(&r->plan.topics[p->topic]) &&
+            (i == 0 || p->topic != p[-1].topic || strcmp(p->group, p[-1].group) != 0))
+            rc = check_group(m, p->group, &scratch);
     }
     rw_arena_deinit(&scratch);
     return rc ? rc : check_source(m);
