@@ -892,6 +892,10 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .doc = "Set while the topic is mirrored: the latest offsets that the source deleted before "
             "they were copied."},
+    {"rollway.restore.diverged", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .doc = "Set while the topic is mirrored: the partitions whose copy has records that the "
+            "source has lost."},
     {"rollway.restore.current.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0",
      .doc = "Set by rollway cluster mirror: a time up to which it has the source's tombstones."},

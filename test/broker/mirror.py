@@ -1,23 +1,25 @@
 #!/usr/bin/env python3
 """One broker is mirrored into another, as docs/operations/standby.md says. Speaks TAP."""
 
+import fcntl
 import json
+import os
 import pathlib
 import random
 import re
 import shutil
-import signal
+import socket
+import subprocess
 import time
 import types
 
-from kit import (
-    Broker, errors, free_port, here, main, numbered, same, scenario, text_of, until, values,
-)
+from kit import Broker, errors, free_port, main, numbered, same, scenario, text_of, until, values
 from kit.bucket import Bucket
+from kit.checks import PATIENCE
 from kit.group_requests import commit, enter
 from kit.logins import PLAIN_MODULE
 from kit.mirror import Mirror, abort_a_record
-from kit.process import options, spawn
+from kit.process import adopt, options
 from kit.relay import Relay
 from kit.schemas import answered, record, register
 from kit.secured import Secured
@@ -194,7 +196,7 @@ def _():
     old.kill()
     mirror.until(lambda: mirror.metric("lag_seconds") > 2, "it shows no lag")
     output = promote(new, "--wait", "1s", status=7)
-    assert "may be missing" in output and "group g is at risk" in output, output
+    assert re.search("group g is at risk.*reprocess.*output .* may be missing", output), output
     mirror.ends()
     same(5, new.write("t", ["new"]))
 
@@ -247,7 +249,12 @@ def _():
     old.write("t", numbered("other", 3))
     set_position(old, 7)
     is_stopped(mirror, "truncated")
-    same(-1, position(new))
+    old.delete_records("t", 0, 7)  # nothing is left to compare
+    mirror = Mirror(old, new)
+    mirror.says("t-0 is stopped")
+    has_made_a_round(mirror)
+    mirror.stop()
+    same((numbered("a", 5) + ["lost"], -1), (values(new.read("t")), position(new)))
 
 
 @scenario("retention that overtakes the mirror leaves a gap, which mirror and promote report")
@@ -301,9 +308,11 @@ def _():
     set_position(old, 0)
     mirror = caught_up(old, new, "--exclude", "*t-*", "--exclude", "d*i")
     mirror.until(lambda: position(new) == 0, "the committed offset does not follow")
-    set_position(new, 3)
+    # A round may replace the commit just after it has looked for one.
+    mirror.until(lambda: set_position(new, 3) or "group g has another" in text_of(mirror.output),
+                 "the local commit is not reported")
     for words in ("test-1, which is excluded", "flush.messages=9 of t", "replicas=2 of t",
-                  "default unclean", "drill has unclean", "group g has another committed offset"):
+                  "default unclean", "drill has unclean"):
         mirror.says(words)
     promote(new, "drill")
     old.configure("t", max_message_bytes=78)  # closes the source
@@ -340,15 +349,23 @@ def _():
     mirror.reaches("t", old.write("t", ["after a restart"]) + 1)
     same([0], [row["missing"] for row in json.loads(promote(new, "--dry", "--json"))])
 
-    output = here("promote.out")
-    process = spawn([options.program, "-b", new.address, "cluster", "promote", "--yes", "--wait=1h",
-                     "--from", f"127.0.0.1:{free_port()}"], output)
-    until(lambda: "the source" in text_of(output), "it does not try the source")
-    process.send_signal(signal.SIGSTOP)  # so the copy grows in time, however slow the machine is
-    mirror.reaches("t", old.write("t", ["more"]) + 1)
-    process.send_signal(signal.SIGCONT)
-    until(lambda: "still grow" in text_of(output), lambda: text_of(output))
-    process.kill()
+    # promote reads the copy's end, tries the source, reports the failure, and reads the end again.
+    # A full pipe blocks that report until the copy has grown, however long that takes.
+    reading, writing = os.pipe()
+    with socket.create_server(("127.0.0.1", 0)) as silent, open(reading) as messages:
+        words = "cluster", "promote", "--wait=1h", "--from", f"127.0.0.1:{silent.getsockname()[1]}"
+        announcement = new.try_rollway(*words).stderr.splitlines(keepends=True)[0]
+        os.write(writing, b"\n" * (fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ) - len(announcement)))
+        process = adopt(subprocess.Popen(
+            [options.program, "-b", new.address, *words, "--yes"],
+            stdout=subprocess.DEVNULL, stderr=writing))
+        os.close(writing)
+        silent.settimeout(PATIENCE)
+        with silent.accept()[0]:
+            mirror.reaches("t", old.write("t", ["more"]) + 1)
+            reason = next((line for line in messages if "waiting, because" in line), "it has ended")
+        process.kill()
+    assert "still grow" in reason, reason
     same("NOT_ENOUGH_REPLICAS", new.produce("t", 0, ["too early"])[0])
     mirror.stop()
 
@@ -448,6 +465,20 @@ def _():
     mirror.ends()
     new.delete("t")  # as after a drill
     caught_up(old, new).stop()
+
+
+@scenario("a copy that was opened by hand is mirrored again after the command in the hint")
+def _():
+    old, new = two_brokers(max_message_bytes=77777)
+    mirror = caught_up(old, new)
+    new.rollway("topic", "alter", "t", "--delete", "rollway.restore.pending")
+    hint = re.compile("close it again: rollway (.*)\n")
+    mirror.until(lambda: hint.search(text_of(mirror.output)), "there is no hint")
+    new.rollway(*hint.search(text_of(mirror.output))[1].split())
+    mirror.reaches("t", old.write("t", ["more"]) + 1)
+    promote(new)
+    mirror.ends()
+    same((shown(old), "77777"), (shown(new), new.configs("t")["max.message.bytes"]))
 
 
 @scenario("on the way back, and forth again, no record is doubled")

@@ -120,6 +120,7 @@ static bool follow(struct rw_mirror *m, const struct rw_planned_topic *t)
         const int64_t safe_ms = rw_max(rules.safe_ms, c->rules.safe_ms);
         c->rules = rules;
         c->rules.safe_ms = safe_ms;
+        c->rules.has_diverged = rw_mirror_is_marked_diverged(t->is->settings, i);
         c->earlier_start = c->source_start;
         c->source_start = was->start;
         c->source_end = was->end >= 0 ? was->end : c->source_end;

@@ -28,6 +28,7 @@ static void take_changes(struct rw_lane *l)
         c->rules.safe_ms =
             rw_max(rw_max(c->rules.safe_ms, c->transcript.rules.safe_ms), c->progress.current_ms);
         c->transcript.rules = c->rules;
+        c->transcript.rules.has_diverged |= rw_mirror_stop_is_divergence(c->progress.stop);
         if (c->from)
             c->from->has_no_gaps = !c->rules.is_compacted;
         if (c->is_dropped) {

@@ -135,10 +135,10 @@ static struct rw_offset_lookup *look_up(struct resuming *r, struct rw_admin *a, 
 }
 
 /* Before the copy crosses the gap, which cannot be detected afterwards. Nodes up to 0.6.0 reject
- * the key; then only this process reports the gap. */
-static int record_gap(struct rw_lane *l, struct rw_copy *c)
+ * the key. They cannot have recorded a divergence either, so there a copy with records stops. */
+static int record_gap(struct rw_lane *l, struct rw_copy *c, bool has_records)
 {
-    const struct rw_transcript *t = &c->transcript;
+    struct rw_transcript *t = &c->transcript;
     const int64_t skipped = t->at - rw_max(t->end, c->gap_end);
     char text[sizeof(c->progress.gap)];
     if (t->stop || t->end == 0 || skipped <= 0)
@@ -150,6 +150,10 @@ static int record_gap(struct rw_lane *l, struct rw_copy *c)
                                            "recording a gap", &l->scratch);
     if (rc && l->target->err->kafka != RW_KERR_INVALID_CONFIG)
         return rc;
+    if (rc && has_records) {
+        t->stop = RW_MIRROR_OVERTAKEN;
+        return RW_OK;
+    }
     c->gap_end = t->at;
     rw_lanes_lock(l->shared);
     c->progress.skipped += skipped;
@@ -175,9 +179,10 @@ static const char *resume_copy(struct resuming *r, int i)
         return l->target->err->text;
     if (!reach_leader(l, &r->source, c))
         return l->source->err->text;
+    const bool has_records = c->transcript.last.offset >= 0;
     c->transcript.end = has.end;
     rw_transcript_resume(&c->transcript, start, end, rw_lane_wall_ms(l));
-    if (record_gap(l, c))
+    if (record_gap(l, c, has_records))
         return l->target->err->text;
     const struct rw_fetch_range rest = {r->source.ends[i].topic, c->index, c->transcript.at,
                                         RW_FETCH_NO_END, c};

@@ -1,11 +1,13 @@
 /* What a mirror records in the settings of its copies, for the promotion and for its own restart:
- * the source's brokers, and the excluded topics. */
+ * the source's brokers, the excluded topics, and the partitions that have diverged. */
 #include "backup/mirror/round.h"
 
+#include <stdio.h>
 #include "backup/mirror/name_list.h"
 #include "client/admin/configure.h"
 
-enum { BROKERS_MAX = 50 }; /* twice as many addresses still fit into a setting */
+enum { BROKERS_MAX = 50 };          /* twice as many addresses still fit into a setting */
+enum { DIVERGED_BYTES_MAX = 4000 }; /* a longer list becomes *, for all partitions */
 
 /* Kafka lists its brokers in random order, and each round has to choose the same ones. */
 static bool is_recorded(const struct rw_cluster *c, const struct rw_node *node)
@@ -89,6 +91,51 @@ int rw_round_store_marks(struct rw_mirror *m)
         return rw_restore_no_memory(r);
     const int rc = store_brokers(m, changes);
     return rc || m->args.n_topics > 0 ? rc : store_patterns(m, changes);
+}
+
+bool rw_mirror_is_marked_diverged(struct rw_known_settings topic, int32_t partition)
+{
+    const struct rw_str stored = rw_known_own(topic, RW_MIRROR_DIVERGED_KEY);
+    char name[sizeof("-2147483648")];
+    (void)snprintf(name, sizeof(name), "%d", partition);
+    return rw_str_is(stored, "*") || rw_name_list_covers(stored, rw_str(name));
+}
+
+/* A partition stays in the list until its lane has found it to match. NULL: no memory. */
+static const char *list_diverged(struct rw_mirror *m, const struct rw_followed *f)
+{
+    struct rw_buf list = {0};
+    for (int32_t i = 0; i < f->n; i++) {
+        const struct rw_copy_progress p = rw_followed_progress(m, f->copies[i]);
+        const bool matches = p.end >= 0 && !p.stop && !p.trouble_ms;
+        if (rw_mirror_stop_is_divergence(p.stop) || (f->copies[i]->rules.has_diverged && !matches))
+            rw_buf_printf(&list, list.n > 0 ? ",%d" : "%d", i);
+    }
+    const char *text = list.n > DIVERGED_BYTES_MAX ? "*" : rw_buf_cstr(&list);
+    text = list.failed ? NULL : rw_arena_cstr(&m->round->restore.arena, rw_str(text));
+    rw_buf_deinit(&list);
+    return text;
+}
+
+int rw_round_store_diverged(struct rw_mirror *m)
+{
+    struct rw_restore *r = &m->round->restore;
+    struct rw_setting_change *changes = rw_restore_array(r, m->followed.n, sizeof(*changes));
+    int32_t n = 0;
+    RW_LIST_EACH (it, &m->all_followed) {
+        const struct rw_followed *f = rw_followed_of(it);
+        const struct rw_str stored = rw_known_own(f->planned->is->settings, RW_MIRROR_DIVERGED_KEY);
+        const char *list = list_diverged(m, f);
+        if (!changes || !list)
+            return rw_restore_no_memory(r);
+        if (*list ? !rw_str_is(stored, list) : stored.n > 0)
+            changes[n++] =
+                rw_setting_becomes(RW_OF_TOPIC(f->topic), RW_STR_LIT(RW_MIRROR_DIVERGED_KEY),
+                                   *list ? rw_str(list) : RW_STR_NULL);
+    }
+    const int rc = rw_admin_apply_changes(&m->target, changes, n, &r->arena);
+    /* For nodes that do not know the key, see record_gap(). */
+    return rc && m->target.err->kafka == RW_KERR_INVALID_CONFIG ? RW_OK : rc;
 }
 
 int rw_mirror_recall_brokers(struct rw_admin *a, const struct rw_restore_args *args,

@@ -203,8 +203,10 @@ int rw_mirror_carry_out(struct rw_mirror *m, int planned)
         if (rw_dial_wait(cluster->dialer, NULL, 0, LOOK_US, &none) == RW_E_CANCELED)
             return RW_E_CANCELED;
     } while (!has_new_partitions && rw_cluster_now(cluster) < until_us);
-    if (!rc)
+    if (!rc) {
+        rw_mirror_tell_failure(m, rw_round_store_diverged(m));
         rw_round_tell_stalls(m);
+    }
     m->n_last_faults = m->n_faults;
     return rw_cluster_request_us(cluster) > 0
                ? RW_OK

@@ -46,7 +46,7 @@ static int64_t find_limit(const struct rw_mirror *m, const char *topic, int32_t 
     if (!c)
         return -1;
     const struct rw_copy_progress p = rw_followed_progress(m, c);
-    return p.stop == RW_MIRROR_TRUNCATED || p.stop == RW_MIRROR_DIVERGED ? -1 : p.end;
+    return rw_mirror_stop_is_divergence(p.stop) ? -1 : p.end;
 }
 
 /* An offset that was stored before, and has not moved at the source, should be the same here. */

@@ -336,9 +336,10 @@ int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 /* The origin and the time stay, by which a mirror knows that the topic was promoted. */
 int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
 {
-    static const char *const optional[] = {RW_MIRROR_EXCLUDE_KEY, RW_MIRROR_GAP_KEY};
+    static const char *const optional[] = {RW_MIRROR_EXCLUDE_KEY, RW_MIRROR_GAP_KEY,
+                                           RW_MIRROR_DIVERGED_KEY};
     struct rw_setting_change *changes =
-        rw_admin_rows(p->arena, 6 * (int32_t)p->seen.n, sizeof(*changes));
+        rw_admin_rows(p->arena, (int32_t)((4 + RW_COUNT(optional)) * p->seen.n), sizeof(*changes));
     struct rw_arena scratch = {0};
     int32_t n = 0;
     if (!changes)

@@ -169,6 +169,17 @@ static void tell_topic(struct rw_mirror *m, const struct rw_planned_topic *t)
         tell_settings(m, t);
 }
 
+static void tell_opened(struct rw_mirror *m, const char *topic)
+{
+    const char *hint = rw_arena_printf(
+        &m->round->restore.arena,
+        "promote it with --force, or close it again: rollway topic alter %s --set " RW_CLOSING_KEY
+        "=0 --set " RW_RESTORE_PENDING_KEY "=" RW_RESTORE_INHERITS,
+        topic);
+    rw_restore_fault(&m->once, hint, "%s is not mirrored: it was opened without a promotion",
+                     topic);
+}
+
 void rw_round_tell_plan(struct rw_mirror *m)
 {
     const struct rw_round *round = m->round;
@@ -183,9 +194,7 @@ void rw_round_tell_plan(struct rw_mirror *m)
         if (!rw_seen_awaits_promotion(t) || !rw_mirror_wants(&m->args, t->there))
             continue;
         if (!rw_known_are_mirroring(t->settings))
-            rw_restore_fault(&m->once,
-                             "give it " RW_CLOSING_KEY "=0 again, or promote it with --force",
-                             "%s is not mirrored: it was opened without a promotion", name);
+            tell_opened(m, name);
         else if (!rw_seen_topic(&round->there, name))
             tell_absence(m, t);
         else if (rw_seen_has_masks(t))

@@ -1,7 +1,7 @@
 /*
  * Names the groups for which a promotion is not exact. The first row that applies counts:
  *
- *   the source's committed offset is unknown     the group may reprocess records
+ *   the source's committed offset is unknown     the group may reprocess records, or lack output
  *   it differs from the one here                 the group reprocesses or skips records
  *   offsets have not waited for some topic       output that the group wrote there may be missing
  *
@@ -35,18 +35,22 @@ static const char *find_incomplete(const struct rw_promotion *p, const struct rw
     return p->has_forced_offsets && m->round->lacks_output ? "a topic that is not mirrored" : NULL;
 }
 
+/* Without the source, nothing shows every topic that a mirror's offsets have not waited for. */
 static void tell_unknown(const struct rw_promotion *p, struct rw_mirror *m,
-                         const struct rw_described_group *g)
+                         const struct rw_described_group *g, bool may_lack_output)
 {
     for (int i = 0; i < g->partitions.n; i++) {
         const struct rw_position *at = &g->partitions.v[i];
         if (is_promoted(p, at->topic) && rw_listed_offset(&m->round->groups, g->name, at->topic,
                                                           at->partition) == RW_OFFSET_UNKNOWN) {
-            rw_admin_tell(
-                &m->target,
-                AT_RISK
-                "its last committed offsets at the source are unknown, so it may reprocess records",
-                g->name);
+            rw_admin_tell(&m->target,
+                          AT_RISK "its last committed offsets at the source are unknown, so it may "
+                                  "reprocess records%s",
+                          g->name,
+                          may_lack_output
+                              ? "; if it writes to a topic that was stopped or not mirrored, "
+                                "output for its committed offsets may be missing"
+                              : "");
             return;
         }
     }
@@ -86,7 +90,7 @@ void rw_promotion_tell_risks(const struct rw_promotion *p, struct rw_mirror *m)
     const char *incomplete = find_incomplete(p, m);
     rw_mirror_tell_failure(m, rw_mirror_list_committed(m, p->arena, &here));
     for (int i = 0; i < here.n; i++)
-        tell_unknown(p, m, &here.groups[i]);
+        tell_unknown(p, m, &here.groups[i], incomplete != NULL);
     for (int i = 0; i < m->round->groups.n; i++)
         tell_known(p, m, &m->round->groups.groups[i], &here, incomplete);
 }

@@ -9,7 +9,8 @@
 
 #define RW_MIRROR_ANEW_HINT                                                                        \
     "delete the copy to have it mirrored again, or leave it out with --exclude"
-#define RW_MIRROR_EXCLUDE_KEY "rollway.restore.exclude"
+#define RW_MIRROR_EXCLUDE_KEY  "rollway.restore.exclude"
+#define RW_MIRROR_DIVERGED_KEY "rollway.restore.diverged"
 /* With the source's id, it is the `moment` of the saved cluster. */
 #define RW_MIRROR_MOMENT "cluster-"
 
@@ -52,6 +53,9 @@ void rw_followed_trim(struct rw_mirror *m);
 /* m->from, and the source's live brokers. NULL: no memory. */
 const char *rw_round_list_brokers(struct rw_mirror *m);
 RW_MUST int rw_round_store_marks(struct rw_mirror *m);
+/* Stores which copies have diverged. Retention or compaction at the source erases the evidence. */
+RW_MUST int rw_round_store_diverged(struct rw_mirror *m);
+bool rw_mirror_is_marked_diverged(struct rw_known_settings topic, int32_t partition);
 
 /* ---- positions.c ---- */
 

@@ -20,7 +20,7 @@ const char *rw_mirror_stop_text(enum rw_mirror_stop stop)
         [RW_MIRROR_DIVERGED] =
             "the source was truncated or made anew, and has other records than the copy",
         [RW_MIRROR_OVERTAKEN] = "retention has overtaken the mirror: the source has deleted "
-                                "records that the compacted copy lacks",
+                                "records that the copy lacks",
         [RW_MIRROR_MISSED_TOMBSTONES] =
             "the mirror was away or behind for longer than the source keeps its tombstones "
             "(delete.retention.ms), so the copy may have keys that were deleted",
@@ -33,11 +33,16 @@ void rw_transcript_resume(struct rw_transcript *t, int64_t start, int64_t end, i
 {
     if (t->last.offset < 0)
         t->began_empty_ms = t->rules.safe_ms = now_ms;
-    t->stop = end < t->end                                                    ? RW_MIRROR_TRUNCATED
-              : start > t->end && t->last.offset >= 0 && t->rules.keeps_start ? RW_MIRROR_OVERTAKEN
-                                                                              : RW_MIRROR_GOES_ON;
+    if (end < t->end)
+        t->stop = RW_MIRROR_TRUNCATED;
+    else if (t->rules.has_diverged && t->last.offset >= 0 && start > t->last.offset)
+        t->stop = RW_MIRROR_DIVERGED;
+    else if (t->rules.keeps_start && t->last.offset >= 0 && start > t->end)
+        t->stop = RW_MIRROR_OVERTAKEN;
+    else
+        t->stop = RW_MIRROR_GOES_ON;
     t->at = rw_max(start, t->last.offset >= 0 ? t->last.offset : t->end);
-    if (t->last.offset < start)
+    if (!t->stop && t->last.offset < start)
         t->last.offset = -1;
 }
 
@@ -58,7 +63,7 @@ static void compare_record(struct rw_transcript *t, const struct rw_record *r)
 static void advance(struct rw_transcript *t, int64_t offset)
 {
     const bool lacks_last = t->last.offset >= 0 && t->last.offset < offset;
-    if (!t->stop && lacks_last && !t->rules.is_compacted)
+    if (!t->stop && lacks_last && (!t->rules.is_compacted || t->rules.has_diverged))
         t->stop = RW_MIRROR_DIVERGED;
     if (t->stop)
         return;

@@ -26,6 +26,12 @@ enum rw_mirror_stop {
 
 const char *rw_mirror_stop_text(enum rw_mirror_stop stop);
 
+/* The copy may have records that the source has lost. */
+static inline bool rw_mirror_stop_is_divergence(enum rw_mirror_stop stop)
+{
+    return stop == RW_MIRROR_TRUNCATED || stop == RW_MIRROR_DIVERGED;
+}
+
 struct rw_last_record {
     int64_t offset; /* -1: there is none */
     int64_t timestamp;
@@ -38,6 +44,7 @@ struct rw_mirror_rules {
     int64_t tombstone_ms; /* the source's delete.retention.ms */
     int64_t safe_ms;      /* as RW_MIRROR_CURRENT_KEY */
     bool keeps_start;     /* its cleanup.policy lacks "delete", so the copy cannot be trimmed */
+    bool has_diverged;    /* earlier, so it continues only if the source shows its last record */
 };
 
 struct rw_transcript {
