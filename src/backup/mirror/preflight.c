@@ -5,6 +5,7 @@
 #include "admin/nodes.h"
 #include "admin/outcomes.h"
 #include "admin/topics.h"
+#include "admin/transactions.h"
 #include "backup/mirror/name_list.h"
 #include "client/old_format.h"
 
@@ -116,23 +117,6 @@ static int try_writing(struct rw_mirror *m, const char *name, struct rw_arena *a
     return rc;
 }
 
-/* DescribeProducers needs Read, as fetching and committing do. */
-static int try_reading(struct rw_mirror *m, const char *name, bool is_due, struct rw_arena *arena)
-{
-    int32_t partition = NO_PARTITION;
-    struct rw_describe_producers_request_topic topic = {
-        .name = rw_str(name), .n_partition_indexes = 1, .partition_indexes = &partition};
-    const struct rw_describe_producers_request request = {.n_topics = 1, .topics = &topic};
-    void *response = NULL;
-    const int rc = rw_cluster_call(m->target.cluster, RW_ANY_NODE, RW_API_DESCRIBE_PRODUCERS, 0,
-                                   &request, false, arena, &response, m->target.err);
-    const struct rw_describe_producers_response *r = response;
-    if (!rc && r->n_topics == 1 && r->topics->n_partitions == 1 &&
-        r->topics->partitions->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
-        tell_missing(m, "Read", name, is_due);
-    return rc;
-}
-
 /* An empty ShareAcknowledge needs the same permission as OffsetCommit, which would create
  * __consumer_offsets. */
 static int check_group(struct rw_mirror *m, const char *group, struct rw_arena *arena)
@@ -196,7 +180,9 @@ static int check_topic(struct rw_mirror *m, const struct rw_planned_topic *t,
     if (!rc && rw_saved_has_policy(saved, t->was, "delete"))
         rc = try_request(m, rw_build_delete_records(arena, &none, 1), "Delete", name,
                          needs_trimming(t));
-    rc = rc ? rc : try_reading(m, name, needs_reading(saved, t), arena);
+    if (!rc) /* this request needs Read, as fetching and committing do */
+        rc = try_request(m, rw_build_describe_producers(arena, &none, 1), "Read", name,
+                         needs_reading(saved, t));
     return rc ? rc : try_writing(m, name, arena);
 }
 
