@@ -37,11 +37,11 @@ static void offer_on_shard(struct rw_fan *fan, struct rw_fan_item *item)
         return;
     }
     if (rw_topic_masks(p->shard, t, &offer.masks))
-        answer->why = RW_MASKS_UNUSABLE;
+        *answer = (struct rw_offer_answer){.why = RW_MASKS_UNUSABLE};
     else
         *answer = rw_repair_offer(p, &offer);
     rw_masks_release(offer.masks);
-    if (answer->why)
+    if (*answer->why)
         item->error = RW_KERR_POLICY_VIOLATION;
     else if (answer->damaged_offsets == 0 && p->damage.repair) /* its last steps are to come */
         item->error = RW_KERR_REQUEST_TIMED_OUT;
@@ -53,7 +53,7 @@ static void offer_fill_row(struct rw_fan *fan, struct rw_fan_item *item)
     struct rw_produce_response *out = fan->req->out;
     out->damaged_offsets = r->answer.damaged_offsets;
     r->row.error_code = item->error;
-    r->row.error_message = rw_str(r->answer.why);
+    r->row.error_message = *r->answer.why ? rw_str(r->answer.why) : RW_STR_NULL;
     r->row.base_offset = item->error ? -1 : r->answer.wanted;
 }
 

@@ -12,7 +12,7 @@
 #include "broker/shard.h"
 
 /* A bad disk troubles thousands of partitions at once; of one cause so many get a line. */
-enum { LOGGED_MAX = 20, DETAIL_SIZE = 400 };
+enum { LOGGED_MAX = 20, DETAIL_SIZE = 600 };
 
 struct trouble {
     struct rw_link link;

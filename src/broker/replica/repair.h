@@ -50,6 +50,7 @@ struct rw_repair_backup {
     enum rw_offer_state state;
     int64_t id;
     int64_t reserved_until_us; /* so long another restore has to wait */
+    struct rw_ranges accepted; /* the offsets that this restore has supplied */
     int64_t wanted;            /* the offset that the attempt waits for; or -1 */
     struct rw_timer patience;
     const char *result; /* when it has been tried */
@@ -144,6 +145,9 @@ void rw_repair_order(struct rw_partition *p, struct rw_range range);
 /* ---- repair_operator.c ---- */
 
 void rw_repair_report(const struct rw_repair *r, const struct rw_ranges *damage);
+/* What a backup has repaired, what remains, and why. */
+void rw_repair_print_offer_result(const struct rw_repair *r, const struct rw_ranges *damage,
+                                  struct rw_buf *out);
 
 /* ---- repair_fill.c ---- */
 

@@ -8,6 +8,7 @@
  */
 #include "broker/replica/repair_backup.h"
 
+#include <stdio.h>
 #include "base/assert.h"
 #include "broker/partition/recompress.h"
 #include "broker/replica/repair.h"
@@ -192,10 +193,16 @@ struct rw_offer_answer rw_repair_offer(struct rw_partition *p, const struct rw_b
         return answer;
     if (offer->id != r->backup.id || r->backup.state == RW_OFFER_NONE)
         r->backup.state = RW_OFFER_NEW;
+    if (offer->id != r->backup.id)
+        r->backup.accepted.n = 0;
     r->backup.id = offer->id;
     if (r->backup.state == RW_OFFER_TRIED) {
         r->backup.reserved_until_us = 0;
-        answer.why = r->backup.result;
+        struct rw_buf text = {0};
+        rw_repair_print_offer_result(r, &damage, &text);
+        (void)snprintf(answer.why, sizeof(answer.why), "%s",
+                       text.failed ? r->backup.result : rw_buf_cstr(&text));
+        rw_buf_deinit(&text);
         return answer;
     }
     r->backup.reserved_until_us = now_us + RESERVED_US;

@@ -17,8 +17,8 @@ struct rw_backup_offer {
 
 struct rw_offer_answer {
     int64_t damaged_offsets;
-    int64_t wanted;  /* -1: nothing at present */
-    const char *why; /* static; the result if damage stays, else NULL */
+    int64_t wanted; /* -1: nothing at present */
+    char why[440];  /* the result if damage stays, else empty */
 };
 
 /* The log is open. */

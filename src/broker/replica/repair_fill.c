@@ -33,13 +33,16 @@ static void report(const struct rw_repair *r, enum rw_level level, const char *w
             rw_kv_uint("bytes", r->scrub.damage_bytes));
 }
 
-static void report_success(const struct rw_repair *r)
+static void report_success(struct rw_repair *r)
 {
     if (r->splice && r->splice->loses_records) {
         report(r, RW_WARN, "gave up damaged records; their bytes are in *.log.removed");
         return;
     }
     rw_metric_add(r->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
+    if (r->source == RW_FROM_BACKUP)
+        (void)rw_ranges_add(&r->backup.accepted,
+                            (struct rw_range){r->scrub.offset, r->scrub.damage_below});
     report(r, RW_WARN,
            r->source == RW_FROM_ITSELF   ? "repaired the header of a batch"
            : r->source == RW_FROM_BACKUP ? "repaired damage with the batches of a backup"

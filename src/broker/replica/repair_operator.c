@@ -8,6 +8,9 @@
 
 enum { NAMED_MAX = 3 };
 
+#define REPAIR_OR_GIVE_UP                                                                          \
+    "First try `rollway cluster restore --repair-only BACKUP`. To go on without them"
+
 static void print_ranges(const struct rw_ranges *damage, struct rw_buf *out)
 {
     for (uint32_t i = 0; i < damage->n && i < NAMED_MAX; i++)
@@ -42,8 +45,8 @@ static void print_outlook(const struct rw_repair *r, const struct rw_ranges *dam
         rw_buf_printf(out, "broker %d may have them, and does not answer", r->silent);
     else
         print_order(p, damage,
-                    p->found.has_replicas ? "no replica has them. To go on without them"
-                                          : "there is no other replica. To go on without them",
+                    p->found.has_replicas ? "no replica has them. " REPAIR_OR_GIVE_UP
+                                          : "there is no other replica. " REPAIR_OR_GIVE_UP,
                     out);
 }
 
@@ -56,6 +59,20 @@ void rw_repair_report(const struct rw_repair *r, const struct rw_ranges *damage)
     rw_partition_trouble_begin(r->partition, RW_TROUBLE_LOG_DAMAGED, "%s",
                                words.failed ? "" : rw_buf_cstr(&words));
     rw_buf_deinit(&words);
+}
+
+void rw_repair_print_offer_result(const struct rw_repair *r, const struct rw_ranges *damage,
+                                  struct rw_buf *out)
+{
+    struct rw_ranges repaired = {0};
+    /* A write may have failed after the batches were accepted. */
+    for (uint32_t i = 0; i < r->backup.accepted.n; i++)
+        if (!rw_ranges_overlap(damage, r->backup.accepted.at[i]))
+            (void)rw_ranges_add(&repaired, r->backup.accepted.at[i]);
+    print_ranges(&repaired, out);
+    rw_buf_add_str(out, repaired.n > 0 ? " were repaired; " : "");
+    print_ranges(damage, out);
+    rw_buf_printf(out, " remain: %s", r->backup.result);
 }
 
 static void print_refusal(struct rw_repair_refusal refusal, struct rw_buf *why)
