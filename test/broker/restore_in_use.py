@@ -3,7 +3,7 @@
 import json
 
 from kit import Broker, errors, main, numbered, same, scenario, spawn, text_of, until, values
-from kit.group_requests import commit
+from kit.group_requests import commit, enter, pulse
 from kit.letters import reject_all
 from kit.requests import DELETE, OF_TOPIC
 from kit.schemas import framed, record, register
@@ -11,6 +11,7 @@ from kit.secured import Secured, basic
 from kit.txn_requests import Producer
 
 FEW = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
+LONG_SESSIONS = [f"group.consumer.{key}session.timeout.ms=3600000" for key in ("", "max.")]
 OLD = numbered("old", 10)
 
 
@@ -33,6 +34,10 @@ def delete_after_backup(b):
 def check_restored(b):
     same((OLD, {0: 7}), (values(b.read("t")), b.committed("g", "t", [0])))
     same("77777", b.configs("t")["max.message.bytes"])
+
+
+def heartbeat(b, request):
+    assert not errors(b.ask("ConsumerGroupHeartbeat", 1, **request))
 
 
 def copies(b):
@@ -67,7 +72,7 @@ def _():
     b.write("t", ["trimmed", "new"], key="k")
     b.delete_records("t", 0, 1)
     new = b.read("t")
-    assert "hint: --replace" in restore(b, "t", status=7)
+    same(1, restore(b, "t", status=7).count("hint: --replace"))
     b.rollway("cluster", "backup", "backup")
     assert "hint: --replace" in restore(b, "t", status=7)
     for _ in "before the next backup", "after it":
@@ -79,6 +84,46 @@ def _():
     assert "t.recreated.2" in b.rollway("acl", "list")
     b.write("t", ["password=secret"])
     assert "secret" not in values(b.read("t"))[-1]
+
+
+@scenario("--replace changes nothing while a group whose offsets it must restore has members")
+def _():
+    b = delete_after_backup(Broker(*FEW, *LONG_SESSIONS))
+    b.create("t")
+    assert not errors(b.ask("OffsetCommit", 8, **commit("g", "t", {0: 9})))
+    heartbeat(b, enter("g", "m", "t"))
+    heartbeat(b, enter("unrelated", "m", "u"))
+    for more in ["t", "--dry"], ["t"], []:
+        assert "have members: g\nhint: stop" in restore(b, "--replace", *more, status=6)
+    same(("NONE", []), (b.produce("t", 0, ["new"])[0], copies(b)))
+    for more in ["--replace", "--no-groups"], ["--suffix", ".old"]:
+        assert "members" not in restore(b, "t", "--dry", *more)
+    heartbeat(b, pulse("g", "m", -1))
+    restore(b, "t", "--replace")
+    check_restored(b)
+    heartbeat(b, enter("g", "m", "t"))
+    assert "members" not in restore(b, "--replace")
+
+
+@scenario("a plain or resumed restore only warns of a group's members")
+def _():
+    b = delete_after_backup(Broker(*FEW, *LONG_SESSIONS))
+    heartbeat(b, enter("g", "m", "t"))
+    for more, status in (["--dry"], 0), ([], 7), (["--replace"], 7):
+        assert "warning: these groups have members: g;" in restore(b, *more, status=status)
+    heartbeat(b, pulse("g", "m", -1))
+    restore(b, "--replace")
+    check_restored(b)
+
+
+@scenario("a replacement cluster's backup advises a restore, whose plan creates no topic")
+def _():
+    delete_after_backup(Broker(*FEW))
+    new = Broker(*FEW)
+    hint = new.try_rollway("cluster", "backup", "backup").stderr
+    assert hint.index("cluster restore") < hint.index("--accept-loss"), hint
+    restore(new, "--replace", "--dry")
+    same([], new.ask("Metadata", 9, topics=None)["topics"])
 
 
 @scenario("an interrupted --replace resumes, and loses no transaction that commits late")
@@ -237,6 +282,18 @@ def _():
     same(["54321"] * 2, [b.configs(topic)["max.message.bytes"] for topic in ("t", "abandoned")])
 
 
+def corrupt(b, *texts):
+    b.stop()
+    with open(f"{b.data}/u-0/{0:020}.log", "r+b") as f:
+        stored = f.read()
+        for text in texts:
+            f.seek(stored.index(text))
+            f.write(b"X")
+    b.start()
+    b.try_rollway("consume", "u", "-e")
+    until(lambda: "--repair-only" in b.try_rollway("cluster", "health").stdout, "no advice")
+
+
 @scenario("the repair that health advises restores no deleted topic and no removed quota")
 def _():
     b = Broker(*FEW)
@@ -246,16 +303,28 @@ def _():
         b.write("u", [value])
     delete_after_backup(b)
     b.rollway("quota", "remove", "user=ann")
-    b.stop()
-    with open(f"{b.data}/u-0/{0:020}.log", "r+b") as f:
-        f.seek(f.read().index(b"second"))
-        f.write(b"X")
-    b.start()
-    b.try_rollway("consume", "u", "-e")
-    until(lambda: "--repair-only" in b.try_rollway("cluster", "health").stdout, "no advice")
+    corrupt(b, b"second")
     restore(b, "--repair-only")
     same(["first", "second", "third"], values(b.read("u")))
     same((False, []), ("t" in b.topics(), json.loads(b.rollway("quota", "list", "--json"))))
+
+
+@scenario("health advises the repair first, which reports what it repaired and what remains")
+def _():
+    b = Broker(*FEW)
+    b.create("u")
+    for value in "first", "second", "third", "fourth", "fifth":
+        b.write("u", [value])
+        if value == "third":
+            b.rollway("cluster", "backup", "backup")
+    corrupt(b, b"second", b"fourth")
+    b.fetch("u", 0, 3)
+    until(lambda: "1-1, 3-3" in b.try_rollway("cluster", "health").stdout, "not both are found")
+    advice = b.try_rollway("cluster", "health").stdout
+    assert advice.index("--repair-only") < advice.index("give-up"), advice
+    for repaired in "offsets 1-1 were repaired; ", "":
+        report = restore(b, "--repair-only", status=7)
+        assert f"broker 1: {repaired}offsets 3-3 remain" in report, report
 
 
 main()

@@ -83,5 +83,8 @@ RW_MUST int rw_restore_load_bucket(struct rw_restore *r, const char *from);
 /* Makes r->plan and r->newer, and changes nothing. */
 RW_MUST int rw_restore_prepare(struct rw_restore *r);
 RW_MUST int rw_restore_tell_warnings(struct rw_restore *r);
+/* Warns of groups whose members are in the way. With args.replaces it fails instead, if the restore
+ * would close a topic that it could not open again. */
+RW_MUST int rw_restore_check_groups(struct rw_restore *r);
 RW_MUST int rw_restore_carry_out(struct rw_restore *r);
 void rw_restore_deinit(struct rw_restore *r);

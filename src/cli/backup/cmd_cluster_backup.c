@@ -132,12 +132,13 @@ static int check_origin(struct backup *b)
         return rw_backup_place_fail(&b->place, RW_IDENTITY_FILE, RW_E_IO);
     if (!is_other || (before->is_generation && b->run.accepts_loss))
         return check_life(b);
-    return rw_cli_fail(b->place.cli, RW_EXIT_EXISTS,
-                       before->is_generation
-                           ? "give another DEST; if this cluster has taken that one's place, back "
-                             "up once with --accept-loss"
-                           : "give another DEST",
-                       "%s holds a backup of another data directory or cluster", b->place.path.s);
+    return rw_cli_fail(
+        b->place.cli, RW_EXIT_EXISTS,
+        before->is_generation
+            ? "give another DEST; if this cluster has taken that one's place, first run `rollway "
+              "cluster restore` unless that is done, and then back up once with --accept-loss"
+            : "give another DEST",
+        "%s holds a backup of another data directory or cluster", b->place.path.s);
 }
 
 /* A generation has the time of its beginning: it has all that was written before. */

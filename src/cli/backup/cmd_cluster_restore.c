@@ -160,11 +160,15 @@ static void tell_the_rest(struct rw_cli *cli, const struct rw_restore *r)
                      "transactions, and what queues had finished behind an unfinished record");
 }
 
-static int report_refused(struct rw_cli *cli, const struct rw_restore_plan *plan)
+/* `reported`: the topics of an earlier plan, whose errors are not repeated; may be NULL. */
+static int report_refused(struct rw_cli *cli, const struct rw_restore_plan *plan,
+                          const struct rw_planned_topic *reported)
 {
     int status = RW_EXIT_OK;
     for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++)
-        if (t->fate == RW_TOPIC_REFUSED)
+        if (t->fate == RW_TOPIC_REFUSED && reported && reported[t - plan->topics].fate == t->fate)
+            status = RW_EXIT_PARTLY;
+        else if (t->fate == RW_TOPIC_REFUSED)
             status =
                 rw_cli_fail(cli, RW_EXIT_PARTLY,
                             rw_topic_is_replaceable(t->was, t->is) ? RW_REPLACE_HINT
@@ -244,13 +248,15 @@ static int show_plan(struct command *c, struct rw_restore *r)
     rc = rw_restore_tell_warnings(r);
     if (!rc && c->named && r->args.n_topics == 0)
         rc = rw_history_warn_of_recreated(r);
+    rc = rc ? rc : rw_restore_check_groups(r);
     return rc ? status_of(c, rc) : RW_EXIT_OK;
 }
 
 static int ask_and_restore(struct command *c, struct rw_restore *r)
 {
     const int recreated = report_recreated(c, r);
-    int refused = report_refused(c->cli, &r->plan);
+    const struct rw_planned_topic *shown = r->plan.topics;
+    int refused = report_refused(c->cli, &r->plan, NULL);
     if (rw_cli_has(c->cli, "dry"))
         return refused ? refused : recreated;
     int status = rw_cli_confirm(c->cli, "Restore this?");
@@ -258,13 +264,15 @@ static int ask_and_restore(struct command *c, struct rw_restore *r)
         status = rw_copiers_open(c->run.client, &c->place.copy, c->n_copiers, &r->caller->copiers);
     if (status)
         return status;
-    const int rc = rw_restore_carry_out(r);
+    /* A consumer may have started while the question waited. */
+    int rc = r->args.replaces && !rw_cli_has(c->cli, "yes") ? rw_restore_check_groups(r) : RW_OK;
+    rc = rc ? rc : rw_restore_carry_out(r);
     rw_copiers_close(r->caller->copiers);
     status = status_of(c, rc);
     if (rc)
         return status;
     print_tiered(c->cli, r, true);
-    refused = report_refused(c->cli, &r->plan);
+    refused = report_refused(c->cli, &r->plan, shown);
     return status ? status : refused ? refused : recreated;
 }
 

@@ -65,6 +65,7 @@ static int restore(struct rw_cli *cli, struct rw_cli_client *client, struct rw_a
     int rc = rw_restore_load_bucket(r, rw_cli_string(cli, "from", NULL));
     rc = rc ? rc : rw_restore_prepare(r);
     rc = rc ? rc : rw_restore_tell_warnings(r);
+    rc = rc ? rc : rw_restore_check_groups(r);
     rc = rc || is_dry ? rc : rw_restore_carry_out(r);
     if (!rc && r->plan.n_topics > 0)
         rw_cli_restore_print_tiered(cli, r, !is_dry);

@@ -1,0 +1,105 @@
+/*
+ * Finds the groups that would reject their saved offsets because they have members. Their topics
+ * would stay closed, and a member could commit its offset in a namesake to the restored topic.
+ *
+ * The groups are listed first, since looking for a coordinator would create the offsets topic.
+ */
+#include "backup/restore/steps.h"
+
+#include "base/order.h"
+#include "client/admin/group_list.h"
+
+enum { NAMED_MAX = 5 };
+
+/* In ascending severity. */
+enum conflict { NO_CONFLICT, REJECTS_OFFSETS, STALLS_PRODUCERS };
+
+static bool has_members(const struct rw_described_group *g)
+{
+    return g->state.n > 0 && !rw_str_is(g->state, "Empty") && !rw_str_is(g->state, "Dead");
+}
+
+/* The index of the first one. SIZE_MAX: the group has no saved offsets. */
+static size_t find_saved_offsets(const struct rw_restore *r, const char *group)
+{
+    for (size_t i = 0; r && i < r->saved.n_positions; i++)
+        if (strcmp(r->saved.positions[i].group, group) == 0)
+            return i;
+    return SIZE_MAX;
+}
+
+/* A topic that an earlier run has closed is no reason to leave other topics unfinished. */
+static enum conflict conflict_with(const struct rw_restore *r, const struct rw_described_group *g)
+{
+    bool commits = false, closes = false;
+    for (size_t i = find_saved_offsets(r, g->name); r && i < r->saved.n_positions; i++) {
+        const struct rw_saved_position *p = &r->saved.positions[i];
+        if (strcmp(p->group, g->name) != 0)
+            break;
+        const struct rw_planned_topic *t = &r->plan.topics[p->topic];
+        const struct rw_position *present =
+            t->is->exists ? rw_positions_find(&g->partitions, rw_str(t->is->name), p->partition)
+                          : NULL;
+        commits |= rw_restore_position(&r->saved, t, p->offset, present ? present->offset : -1,
+                                       t->was->partitions[p->partition].end) >= 0;
+        closes |= rw_topic_is_written(t) && !rw_known_are_restoring(t->is->settings);
+    }
+    return !commits ? NO_CONFLICT : closes ? STALLS_PRODUCERS : REJECTS_OFFSETS;
+}
+
+/* Returns the worst conflict, or a result code. */
+static int find_conflicts(struct rw_restore *r, struct rw_arena *arena, struct rw_buf *names)
+{
+    struct rw_client_err *err = rw_restore_err(r);
+    struct rw_group_list all = {0};
+    int worst = NO_CONFLICT, n = 0;
+    const int rc = rw_group_list_ask(rw_restore_cluster(r), arena, &all, err);
+    if (rc)
+        return rc;
+    for (int i = 0; i < all.n_gaps; i++)
+        rw_admin_tell(r->caller->admin, "warning: some groups are not checked for members: %s",
+                      all.gaps[i]);
+    for (int i = 0; i < all.n; i++) {
+        struct rw_described_group *d = &all.groups[i];
+        struct rw_remote_group g = {all.cluster, d->name, d->coordinator, .is_brief = true};
+        if (!has_members(d) || (find_saved_offsets(r, g.name) == SIZE_MAX &&
+                                find_saved_offsets(r->newer, g.name) == SIZE_MAX))
+            continue;
+        /* After any other failure it counts as listed, without committed offsets. */
+        if (rw_remote_group_describe(&g, arena, d, err) == RW_E_CANCELED)
+            return RW_E_CANCELED;
+        const int conflict = (int)rw_max(conflict_with(r, d), conflict_with(r->newer, d));
+        if (conflict != NO_CONFLICT && ++n <= NAMED_MAX)
+            rw_buf_printf(names, "%s%s", n > 1 ? ", " : "", g.name);
+        worst = (int)rw_max(worst, conflict);
+    }
+    if (n > NAMED_MAX)
+        rw_buf_printf(names, " and %d more", n - NAMED_MAX);
+    return names->failed ? rw_restore_no_memory(r) : worst;
+}
+
+int rw_restore_check_groups(struct rw_restore *r)
+{
+    struct rw_admin *a = r->caller->admin;
+    struct rw_arena arena = {0};
+    struct rw_buf names = {0};
+    if (r->saved.n_positions == 0 && !(r->newer && r->newer->saved.n_positions > 0))
+        return RW_OK;
+    int rc = find_conflicts(r, &arena, &names);
+    if (rc == STALLS_PRODUCERS && r->args.replaces)
+        rc = rw_admin_refuse(a, RW_E_EXISTS,
+                             "stop their consumers and run the command again; a killed or static "
+                             "member stays until its session times out (usually 45 s), as `rollway "
+                             "group describe` shows",
+                             "nothing was changed, because committed offsets cannot be restored "
+                             "while these groups have members: %s",
+                             rw_buf_cstr(&names));
+    else if (rc > NO_CONFLICT)
+        rw_admin_tell(a,
+                      "warning: these groups have members: %s; stop their consumers, or their "
+                      "committed offsets are not restored and unfinished topics take no writes",
+                      rw_buf_cstr(&names));
+    rw_buf_deinit(&names);
+    rw_arena_deinit(&arena);
+    return rc == RW_E_CANCELED || (rc < 0 && r->args.replaces) ? rc : RW_OK;
+}
