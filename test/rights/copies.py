@@ -142,10 +142,12 @@ def _():
     b.allow("allow ANONYMOUS alter cluster")
     b.rollway("acl", "allow", "ANONYMOUS", "read", "describe-configs", "-t", ALERTS, "-t", SCHEMAS)
     assert "not in this generation" not in back_up()
-    for topic, words in ((ALERTS, "the alert rules"), (SCHEMAS, "the schemas")):
+    for topic, words in (
+            (ALERTS, f"the alert rules, if there are any: this user may not read {ALERTS}"),
+            (SCHEMAS, "the schemas, if there are any, of subjects that this user may not")):
         b.rollway("acl", "remove", "ANONYMOUS", "read", "-t", topic)
         said = back_up()
-        assert f"{words}, if there are any: this user may not read {topic}" in said, said
+        assert words in said, said
         assert "any topics" not in said and "removed" not in said and "deleted" not in said, said
     said = back_up()
     same(2, said.count("stays: it is the last copy"), said)
