@@ -137,9 +137,14 @@ def restore(w, *words, fine=(0,), is_slow=True):
     if "--suffix" not in words:
         until(lambda: all(node.executable == w.program for node in w.cluster.nodes),
               "the upgrade does not end", 600)
-    done = w.insist("cluster", "restore", "--yes", *w.backup, *words, fine=fine, is_slow=is_slow)
+    replaced = [topic for topic in w.topics if topic in words] or list(w.topics)
+    with Span() as run:
+        if "--replace" in words:
+            w.ledger.replacements += [(topic, run) for topic in replaced]
+        done = w.insist("cluster", "restore", "--yes", *w.backup, *words, fine=fine,
+                        is_slow=is_slow)
     if "--replace" in words:
-        collect_namesakes(w, [topic for topic in w.topics if topic in words] or w.topics)
+        collect_namesakes(w, replaced)
     for advice in re.findall(r"to add them later, run: rollway (.*)", done.err):
         w.await_nodes()
         w.insist(*advice.split())
@@ -153,7 +158,13 @@ def collect_namesakes(w, topics):
         if marker and topic in topics:
             kept = w.read_all([topic], marker + number)[topic]
             w.find(4, f"{name} has altered records", w.ledger.altered(topic, kept))
-            w.ledger.may_lose(Row.DELETED, topic, ended=time.time(), ids={r.id for r in kept})
+            ids = {r.id for r in kept}
+            if w.topics[topic].is_compacted and w.topics[topic].absences:
+                # Compaction may have left the recreated topic only the last value of a key.
+                last = {e.key: e.sent for e in w.ledger.records[topic][:] if e.id in ids}
+                ids |= {e.id for e in w.ledger.records[topic][:] if e.sent < last.get(e.key, 0)
+                        and e.stored > w.topics[topic].absences[-1].began}
+            w.ledger.may_lose(Row.DELETED, topic, ended=time.time(), ids=ids)
 
 
 def bring_back(w, topic):
