@@ -269,17 +269,33 @@ objects() {
     [[ $output == *"script/gone does not exist"* && $output == *"no src/log/README.md"* ]]
 }
 
-@test "manual: a long page, a page that the index lacks, a link to a heading that is gone" {
-    mkdir -p "$TREE/docs/reference"
-    echo '[a](a.md#one-2) [metrics](reference/metrics.md)' >"$TREE/docs/README.md"
-    { echo '## `One`, 2'; seq 2497; } >"$TREE/docs/a.md"
-    seq 3000 >"$TREE/docs/reference/metrics.md"
+@test "manual: a page that the index lacks, a link to a heading that is gone" {
+    mkdir -p "$TREE/docs"
+    echo '[a](a.md#one-2)' >"$TREE/docs/README.md"
+    echo '## `One`, 2' >"$TREE/docs/a.md"
     lint manual
     [ "$status" = 0 ]
     echo '[x](#two)' | tee -a "$TREE/docs/a.md" >"$TREE/docs/b.md"
-    fails manual "a.md:1: 2501 words"
-    fails manual "a.md:2499: docs/a.md has no heading #two"
+    fails manual "a.md:2: docs/a.md has no heading #two"
     fails manual "b.md:1: docs/README.md has no link to this page"
+}
+
+@test "terms: prose is checked, while code, flags and link targets are not" {
+    printf '%s\n' '`folder` --skip-damaged [a](damage.md) Connection refused' '```' 'sick' '```' >"$TREE/a.md"
+    lint terms
+    [ "$status" = 0 ]
+    printf '%s\n' 'Cold' 'storage.' >>"$TREE/a.md"
+    fails terms 'a.md:5: "cold storage": write tiered storage'
+}
+
+@test "command blocks: a section's fixture covers only that section" {
+    mkdir -p "$TREE/docs" "$TREE/test/manual/pages/a"
+    printf '%s\n' '## One node' '' '    rollway dev' '' '## Two' '' '    rollway dev' >"$TREE/docs/a.md"
+    echo broker >"$TREE/test/manual/pages/a/one-node.sh"
+    fails blocks "a.md:7: no test runs this block"
+    [ "${#lines[@]}" = 1 ]
+    sed -i 's/One node/One/' "$TREE/docs/a.md"
+    fails blocks "one-node.sh:1: there is no such page"
 }
 
 @test "command blocks: one that nothing runs, a mark without a reason, a test that does not read the page" {

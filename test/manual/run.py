@@ -42,7 +42,7 @@ def commands_of(block):
 def script_of(page):
     """The page as calls of machine.sh."""
     calls = []
-    for block in blocks.command_blocks(text_of(f"{TOP}/{page}")):
+    for block in procedures[page]:
         if not block.mark:
             calls += [("page_command", block.line, *one) for one in commands_of(block)]
             calls += [] if block.output is None else [("page_output", block.output)]
@@ -52,7 +52,8 @@ def script_of(page):
 def follow(page):
     with tempfile.TemporaryDirectory(prefix="rollway-manual-") as root:
         program, fixture = os.path.realpath(options.program), blocks.fixture_of(page)
-        command = [TOP + "/test/manual/machine.sh", root, program, page, fixture, script_of(page)]
+        command = [TOP + "/test/manual/machine.sh", root, program, page.partition("#")[0], fixture,
+                   script_of(page)]
         return subprocess.run(
             [*TIME_LIMIT, *APART, *command], env=environment, text=True, errors="replace",
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -100,7 +101,8 @@ def kafka_jars():
 parse("program")
 if subprocess.run([*APART, "--mount-proc", "true"]).returncode:
     skip_all("this machine allows no namespaces")
-chosen = list(filter(is_chosen, blocks.pages(TOP)))
+procedures = dict(item for p in blocks.pages(TOP) for item in blocks.procedures(TOP, p).items())
+chosen = list(filter(is_chosen, procedures))
 if not chosen:
     sys.exit("no page with a fixture matches %r" % options.pattern)
 environment = {

@@ -12,6 +12,7 @@ import common
 SHELLS = ("", "sh", "bash", "shell", "console")
 PIECE = re.compile(
     r"(?m)^ *<!-- (?P<mark>not run|run by): (?P<why>.*?) *-->$"
+    r"|^## (?P<section>.*)"
     r"|^(?P<margin> *)```(?P<language>\S*).*\n(?P<fenced>(?:.*\n)*?)(?P=margin)```$"
     r"|(?<=\n\n)(?P<indented>(?: {4}(?! *```| *<!--).*\n|\n(?= {4}))+)"
 )
@@ -21,6 +22,7 @@ PIECE = re.compile(
 class Block:
     line: int  # of its first command
     text: str
+    section: str  # the anchor of the second-level heading above it
     mark: str = ""  # "not run" or "run by"
     why: str = ""  # the reason, or the test
     output: str | None = None  # what the page says that it prints
@@ -31,20 +33,25 @@ def pages(top: str) -> list[str]:
 
 
 def fixture_of(page: str) -> str:
+    """Of PAGE or PAGE#SECTION."""
     name = "index" if page == "docs/README.md" else page.removeprefix("docs/").removesuffix(".md")
-    return f"test/manual/pages/{name}.sh"
+    return f"test/manual/pages/{name.replace('.md#', '/')}.sh"
 
 
 def command_blocks(text: str) -> list[Block]:
     blocks: list[Block] = []
-    previous, after_commands = None, False
+    previous, after_commands, section = None, False, ""
     for piece in PIECE.finditer(text):
+        if piece["section"]:
+            section = common.anchor(piece["section"])
+            continue
         # A mark and an output belong to a block only with nothing but blank lines between them.
         above = previous if previous and not text[previous.end():piece.start()].strip() else None
         group = "indented" if piece["indented"] else "fenced"
         is_command = not piece["mark"] and (piece["language"] or "") in SHELLS
         if is_command:
-            block = Block(common.line_of(text, piece.start(group)), textwrap.dedent(piece[group]))
+            line = common.line_of(text, piece.start(group))
+            block = Block(line, textwrap.dedent(piece[group]), section)
             if above and above["mark"]:
                 block.mark, block.why = above["mark"], above["why"]
             blocks.append(block)
@@ -54,12 +61,23 @@ def command_blocks(text: str) -> list[Block]:
     return blocks
 
 
-def check_page(found: common.Findings, top: str, page: str) -> None:
+def procedures(top: str, page: str) -> dict[str, list[Block]]:
+    """The blocks that run together: each section that has a fixture, and the rest of the page."""
+    result: dict[str, list[Block]] = {page: []}
+    for block in command_blocks(common.read(top, page)):
+        section = f"{page}#{block.section}"
+        has_fixture = os.path.isfile(os.path.join(top, fixture_of(section)))
+        result.setdefault(section if has_fixture else page, []).append(block)
+    return result
+
+
+def check_procedure(found: common.Findings, top: str, name: str, blocks: list[Block]) -> None:
     def exists(path: str) -> bool:
         return os.path.isfile(os.path.join(top, path))
 
-    for block in command_blocks(common.read(top, page)):
-        if not block.mark and not exists(fixture_of(page)):
+    page = name.partition("#")[0]
+    for block in blocks:
+        if not block.mark and not exists(fixture_of(name)):
             found.add(page, block.line, f"no test runs this block: write {fixture_of(page)} "
                       "(see test/manual/README.md), or name its language if it holds no commands")
         elif block.mark == "not run" and len(block.why.split()) < 3:
@@ -72,12 +90,12 @@ def check_page(found: common.Findings, top: str, page: str) -> None:
 def main() -> None:
     top = common.root()
     found = common.Findings()
-    manual = pages(top)
-    for page in manual:
-        check_page(found, top, page)
+    manual = {name: blocks for page in pages(top) for name, blocks in procedures(top, page).items()}
+    for name, blocks in manual.items():
+        check_procedure(found, top, name, blocks)
     for fixture in common.files(top, (".sh",), ("test/manual/pages",)):
         if fixture not in map(fixture_of, manual):
-            found.add(fixture, 1, "there is no such page")
+            found.add(fixture, 1, "there is no such page, or no such section with commands")
     found.exit()
 
 

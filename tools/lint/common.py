@@ -97,3 +97,8 @@ def lines_under_headings(text: str, heading: str = HEADING) -> Iterator[tuple[st
             title = match[1]
         else:
             yield title, line
+
+
+def anchor(heading: str) -> str:
+    """As GitHub derives it from the heading."""
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")

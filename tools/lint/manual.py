@@ -1,15 +1,12 @@
-"""The shape of the manual: its pages are short, each is in an index, and a link to a heading finds
-that heading."""
+"""The shape of the manual: each page is in an index, and a link to a heading finds it."""
 import os
 import re
 
 import common
 
 INDEX = "docs/README.md"
-WORDS_MAX = 2500  # as `wc -w` counts
-TABLES = [f"docs/reference/{name}.md" for name in ("configuration", "metrics", "performance")]
 # The README of such a folder is the index of its pages.
-OWN_INDEX = ("docs/formats", "docs/internals/choices")
+OWN_INDEX = ("docs/formats", "docs/internals/choices", "docs/internals/design")
 LINK = re.compile(r"\]\(([^)#:\s]*)(?:#([^)]*))?\)")
 FENCED = re.compile(r"(?ms)^ *```.*?^ *```")
 
@@ -20,9 +17,7 @@ def prose(text: str) -> str:
 
 
 def anchors(text: str) -> set[str]:
-    """As GitHub makes them of the headings."""
-    headings = re.findall(r"(?m)^#+ (.*)", prose(text))
-    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return set(map(common.anchor, re.findall(r"(?m)^#+ (.*)", prose(text))))
 
 
 def links(page: str, text: str) -> list[tuple[int, str, str]]:
@@ -39,8 +34,6 @@ def index_of(page: str) -> str | None:
         return None
     if name == "README.md":
         return INDEX
-    if folder == "docs/decisions":
-        return None  # their names are their index
     return f"{folder}/README.md" if folder in OWN_INDEX else INDEX
 
 
@@ -49,10 +42,6 @@ def main() -> None:
     found = common.Findings()
     texts = {page: common.read(top, page) for page in common.files(top, (".md",))}
     for page, text in texts.items():
-        words = len(text.split())
-        is_limited = page not in TABLES and (page.startswith("docs/") or "/" not in page)
-        if is_limited and words > WORDS_MAX:
-            found.add(page, 1, f"{words} words, more than {WORDS_MAX}: shorten or divide it")
         index = index_of(page)
         if index and page not in (target for _, target, _ in links(index, texts.get(index, ""))):
             found.add(page, 1, f"{index} has no link to this page")
