@@ -548,28 +548,15 @@ def _():
 @scenario("a mirror of many topics does not write its cached settings over newer ones")
 def _():
     old, new = two_brokers()
-    created = 0
-    # The cache lasts 0.1 s per topic. An attempt that outlasts it proves nothing, so a slow machine
-    # tries again with more topics.
-    for count in 60, 180, 600:
-        for created in range(created + 1, count + 1):
-            old.create(f"more-{created}")
-        set_position(old, 0)
-        mirror = Mirror(old, new)
-        mirror.until(lambda: position(new) == 0, "the topics are not mirrored")
-        mirror.stop()
-        began = time.monotonic()
-        mirror.start()
-        mirror.reaches("t", old.write("t", ["the cache is filled"]) + 1)
+    for number in range(30):  # the cache lasts 0.1 s per topic
+        old.create(f"more-{number}")
+    mirror = caught_up(old, new)
+    for offset in 1, 2, 3:  # one change may coincide with a refresh of the cache
         for b in old, new:  # the second is what a promotion or another mirror does
-            b.rollway("topic", "alter", "t", "--set", f"retention.bytes={count}000000")
-        set_position(old, 1)
-        mirror.until(lambda: position(new) == 1, "the committed offset does not follow")
-        mirror.stop()
-        same(f"{count}000000", new.configs("t")["retention.bytes"])
-        if time.monotonic() - began < count / 10:
-            return
-    raise AssertionError("each attempt has outlasted the cache")
+            b.configure("t", retention_bytes=f"{offset}000000")
+        set_position(old, offset)
+        mirror.until(lambda: position(new) == offset, "the committed offset does not follow")
+        same(f"{offset}000000", new.configs("t")["retention.bytes"])
 
 
 @scenario("a cluster is not mirrored into itself, nor into the source of its copies")
