@@ -44,13 +44,13 @@ def copies(b):
     return sorted(topic for topic in b.topics() if topic.startswith("t."))
 
 
-def begin_replacing(b):
+def begin_replacing(b, *more):
     """Returns a restore that waits for a transaction, and that transaction's producer."""
     b.create("t")
     late = Producer(b, "late")
     late.init()
     late.write("t", 0, b"late")
-    words = ["cluster", "restore", "backup", "t", "-y", "--replace", "-b", b.address]
+    words = ["cluster", "restore", "backup", "t", *more, "-y", "--replace", "-b", b.address]
     run = spawn([b.executable, *words], "out")
     until(lambda: "waiting for an open transaction" in text_of("out"), lambda: text_of("out"))
     return run, late
@@ -149,6 +149,27 @@ def _():
     restore(b, "t", "--replace")
     check_restored(b)
     same([], copies(b))
+
+
+@scenario("--replace keeps every acknowledged change of settings, and rejects one it would lose")
+def _():
+    b = Broker(*FEW)
+    b.create("u", retention_bytes=1000000)
+    b.write("u", OLD)
+    delete_after_backup(b).delete("u")
+    b.create("u", segment_ms=7000000)
+    run, late = begin_replacing(b, "u")
+    b.configure("u", retention_bytes=2000000, max_message_bytes=55555)
+    b.rollway("topic", "alter", "u", "--delete", "segment.ms")
+    for key in "retention.bytes", "max.message.bytes":
+        assert "being replaced" in b.rollway("topic", "alter", "t", f"--set={key}=9999", status=5)
+    assert "u.recreated" not in b.topics() and b.end("u") == 0
+    same("NONE", late.end(True))
+    same(0, run.wait(), text_of("out"))
+    check_restored(b)
+    same("-1", b.configs("t")["retention.bytes"])
+    same(["2000000", "55555", b.configs("t")["segment.ms"]],
+         [b.configs("u")[key] for key in ("retention.bytes", "max.message.bytes", "segment.ms")])
 
 
 @scenario("--replace preserves records that arrive after the seal")

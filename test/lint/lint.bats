@@ -11,7 +11,7 @@ setup() {
     printf '/* One. */\n#include "base/one.h"\n\nint rw_one(void)\n{\n    return 1;\n}\n' \
         >"$TREE/src/base/one.c"
     printf '/* Two. */\n#pragma once\n#include "base/one.h"\n' >"$TREE/src/log/two.h"
-    for folder in base log; do echo "A folder." >"$TREE/src/$folder/README.md"; done
+    for folder in base log; do echo "A directory." >"$TREE/src/$folder/README.md"; done
     echo 'See `base/one.c:rw_one`.' >"$TREE/ARCHITECTURE.md"
 }
 

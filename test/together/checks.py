@@ -54,9 +54,6 @@ def settings(w):
     with w.cluster[1].client() as c:
         for topic, partitions in c.view().topics.items():
             if entries := w.ledger.settings.get(topic):
-                for e in entries:  # a known limit of --replace: see restore-rules.md
-                    e.is_promised &= not any(name == topic and run.meets(Span(e.sent, e.stored))
-                                             for name, run in w.ledger.replacements)
                 rows = c.describe(OF_TOPIC, topic, list({entry.key for entry in entries}))[1]
                 own = {key: row["value"] for key, row in rows.items() if row["config_source"] == 1}
                 own["replicas"] = str(min(len(p.replicas) for p in partitions))

@@ -89,7 +89,6 @@ class Ledger:
         self.records = collections.defaultdict(list)  # by topic
         self.settings = collections.defaultdict(list)
         self.losses, self.repeats, self.backups = [], [], []
-        self.replacements = []  # (topic, the span of a restore with --replace)
         self.trims = []  # (the Entry of the command, the records that it has deleted)
         self.blanks = []  # (topic, the span in which a new, empty topic stood in its place)
         self.used = collections.defaultdict(set)  # the ids that each row has excused

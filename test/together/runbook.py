@@ -137,14 +137,9 @@ def restore(w, *words, fine=(0,), is_slow=True):
     if "--suffix" not in words:
         until(lambda: all(node.executable == w.program for node in w.cluster.nodes),
               "the upgrade does not end", 600)
-    replaced = [topic for topic in w.topics if topic in words] or list(w.topics)
-    with Span() as run:
-        if "--replace" in words:
-            w.ledger.replacements += [(topic, run) for topic in replaced]
-        done = w.insist("cluster", "restore", "--yes", *w.backup, *words, fine=fine,
-                        is_slow=is_slow)
+    done = w.insist("cluster", "restore", "--yes", *w.backup, *words, fine=fine, is_slow=is_slow)
     if "--replace" in words:
-        collect_namesakes(w, replaced)
+        collect_namesakes(w, [topic for topic in w.topics if topic in words] or w.topics)
     for advice in re.findall(r"to add them later, run: rollway (.*)", done.err):
         w.await_nodes()
         w.insist(*advice.split())

@@ -275,3 +275,15 @@ int rw_restore_plan(const struct rw_saved_cluster *saved, const struct rw_presen
     *ret_plan = p.plan;
     return RW_OK;
 }
+
+int rw_restore_plan_settings(const struct rw_saved_cluster *saved,
+                             const struct rw_present_cluster *present,
+                             const struct rw_restore_args *args, struct rw_arena *arena,
+                             struct rw_planned_topic *t, struct rw_restore_warnings *ret_warnings)
+{
+    struct rw_planning p = {saved, present, args, arena, .plan = {t, .n_topics = 1}};
+    t->gets = (struct rw_planned_settings){0};
+    rw_planning_prepare_topic(&p, 0);
+    *ret_warnings = p.plan.warnings;
+    return p.lacks_memory ? RW_E_NOMEM : RW_OK;
+}

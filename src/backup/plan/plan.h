@@ -190,6 +190,13 @@ RW_MUST int rw_restore_plan(const struct rw_saved_cluster *saved,
                             const struct rw_restore_args *args, struct rw_arena *arena,
                             struct rw_restore_plan *ret_plan);
 
+/* Plans t->gets again for a topic that is created, after t->is has changed. RW_E_NOMEM. */
+RW_MUST int rw_restore_plan_settings(const struct rw_saved_cluster *saved,
+                                     const struct rw_present_cluster *present,
+                                     const struct rw_restore_args *args, struct rw_arena *arena,
+                                     struct rw_planned_topic *t,
+                                     struct rw_restore_warnings *ret_warnings);
+
 static inline bool rw_topic_is_written(const struct rw_planned_topic *t)
 {
     return t->fate == RW_TOPIC_CREATED || t->fate == RW_TOPIC_CONTINUED;

@@ -171,24 +171,28 @@ int rw_restore_check_replacing(struct rw_restore *r)
 
 /* ---- 2. closing the namesake ---- */
 
-/* The state is stored first, so that producers get an error that they retry. */
-static int close_namesake(struct rw_restore *r, const struct rw_present_topic *t)
+static int mark_namesake(struct rw_restore *r, const struct rw_present_topic *t, bool closes)
 {
-    struct rw_admin *a = r->caller->admin;
     const struct rw_str limit = rw_known_are_restoring(t->settings)
                                     ? rw_known_pending(t->settings)
                                     : rw_known_own(t->settings, RW_CLOSING_KEY);
-    char id[RW_UUID_TEXT_SIZE], origin[sizeof(id) + sizeof(RW_RECREATED)];
-    rw_uuid_format(t->id, id);
-    (void)snprintf(origin, sizeof(origin), "%s," RW_RECREATED, id);
+    char origin[RW_RECREATED_ORIGIN_SIZE];
     const struct rw_pair state[] = {
         {RW_STR_LIT(RW_RESTORE_PENDING_KEY), limit.p ? limit : RW_STR_LIT(RW_RESTORE_INHERITS)},
-        {RW_STR_LIT(RW_RESTORE_ORIGIN_KEY), rw_str(origin)}};
-    const struct rw_pair closed = {RW_STR_LIT(RW_CLOSING_KEY), RW_STR_LIT("0")};
-    const int rc = rw_admin_alter_settings(a, RW_OF_TOPIC(t->name), state, RW_COUNT(state), t->name,
-                                           &r->arena);
-    return rc ? rc
-              : rw_admin_alter_settings(a, RW_OF_TOPIC(t->name), &closed, 1, t->name, &r->arena);
+        {RW_STR_LIT(RW_RESTORE_ORIGIN_KEY), rw_recreated_origin(t->id, origin)},
+        {RW_STR_LIT(RW_CLOSING_KEY), RW_STR_LIT("0")}};
+    return rw_admin_alter_settings(r->caller->admin, RW_OF_TOPIC(t->name), state, closes ? 3 : 2,
+                                   t->name, &r->arena);
+}
+
+/* The state is stored first, so that producers get an error that they retry. It also freezes the
+ * settings, so the limit that is read afterwards is final. */
+static int close_namesake(struct rw_restore *r, const struct rw_present_topic *t)
+{
+    struct rw_present_topic frozen;
+    int rc = mark_namesake(r, t, false);
+    rc = rc ? rc : rw_restore_describe_topic(r, t->name, &frozen);
+    return rc ? rc : mark_namesake(r, frozen.exists ? &frozen : t, true);
 }
 
 /* ---- 3. deleting it ---- */
@@ -200,16 +204,42 @@ static int refresh(struct rw_restore *r, const char *topic)
 }
 
 /* An operator may have opened, enlarged or deleted either topic during a long copy. */
-static int check_unchanged(struct rw_restore *r, const struct rw_present_topic *before)
+static int check_unchanged(struct rw_restore *r, const struct rw_present_topic *before,
+                           struct rw_present_topic *now)
 {
-    struct rw_present_topic now;
     int rc = refresh(r, before->name);
-    rc = rc ? rc : rw_restore_describe_topic(r, before->name, &now);
-    if (rc || (rw_uuid_eq(now.id, before->id) && now.n_partitions == before->n_partitions &&
-               rw_known_are_restoring(now.settings)))
+    rc = rc ? rc : rw_restore_describe_topic(r, before->name, now);
+    if (rc || (rw_uuid_eq(now->id, before->id) && now->n_partitions == before->n_partitions &&
+               rw_known_are_restoring(now->settings)))
         return rc;
     return rw_admin_refuse(r->caller->admin, RW_E_EXISTS, "run the command again",
                            "%s was changed while records were copied", before->name);
+}
+
+static bool has_warned(const struct rw_restore *r, const char *text)
+{
+    for (size_t i = 0; i < r->plan.warnings.n; i++)
+        if (strcmp(r->plan.warnings.at[i], text) == 0)
+            return true;
+    return false;
+}
+
+/* The namesake may have been altered, or even created, since the plan was made. */
+static int adopt_settings(struct rw_restore *r, struct rw_action *creation,
+                          struct rw_known_settings final)
+{
+    struct rw_planned_topic *t = &r->plan.topics[creation->topic];
+    struct rw_present_topic *is = &r->present.topics[creation->topic];
+    struct rw_restore_warnings warnings;
+    is->settings = final;
+    rw_restore_mark_replaced(t->was, is);
+    if (rw_restore_plan_settings(&r->saved, &r->present, &r->args, &r->arena, t, &warnings))
+        return rw_restore_no_memory(r);
+    for (size_t i = 0; i < warnings.n; i++)
+        if (!has_warned(r, warnings.at[i]))
+            rw_admin_tell(r->caller->admin, "%s", warnings.at[i]);
+    creation->settings = t->gets;
+    return RW_OK;
 }
 
 /* A broker that does not respond learns of the deletion before it leads anything. */
@@ -254,13 +284,13 @@ static int check_replaceable(struct rw_restore *r, const struct rw_action *creat
                                 NULL);
 }
 
-static int remove_namesake(struct rw_restore *r, const struct rw_action *creation,
+static int remove_namesake(struct rw_restore *r, struct rw_action *creation,
                            const struct rw_present_topic *namesake)
 {
     struct rw_admin *a = r->caller->admin;
     const int32_t replicas =
         (int32_t)rw_max(namesake->replicas, r->plan.topics[creation->topic].replicas);
-    struct rw_present_topic copy;
+    struct rw_present_topic copy, now;
     struct rw_topic *created = NULL;
     int rc = choose_copy(r, namesake, &copy);
     if (!rc && !copy.exists) {
@@ -277,8 +307,9 @@ static int remove_namesake(struct rw_restore *r, const struct rw_action *creatio
     copy.n_partitions = created->n_partitions;
     rc = close_namesake(r, namesake);
     rc = rc ? rc : rw_restore_preserve_records(a, namesake, &copy);
-    rc = rc ? rc : check_unchanged(r, &copy);
-    rc = rc ? rc : check_unchanged(r, namesake);
+    rc = rc ? rc : check_unchanged(r, &copy, &now);
+    rc = rc ? rc : check_unchanged(r, namesake, &now);
+    rc = rc ? rc : adopt_settings(r, creation, now.settings);
     rc = rc ? rc : delete_topic(r, namesake);
     if (rc)
         rw_admin_tell(
@@ -291,10 +322,11 @@ static int remove_namesake(struct rw_restore *r, const struct rw_action *creatio
 int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *creation)
 {
     const struct rw_planned_topic *t = &r->plan.topics[creation->topic];
+    struct rw_action current = *creation;
     struct rw_present_topic namesake = {0};
     int rc;
     for (struct rw_retry retry = rw_retry(rw_restore_cluster(r), RW_FOR_A_MOMENT);;) {
-        rc = rw_restore_configure(r, creation, &r->arena);
+        rc = rw_restore_configure(r, &current, &r->arena);
         if (!rc || rw_restore_err(r)->kafka != RW_KERR_TOPIC_ALREADY_EXISTS ||
             !rw_retry_again(&retry))
             break;
@@ -309,7 +341,7 @@ int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *cre
             (!rw_uuid_eq(namesake.id, t->is->id) && rw_topic_descends_from(t->was, &namesake)))
             return rw_admin_refuse(r->caller->admin, RW_E_EXISTS, "run the command again",
                                    "%s was created meanwhile", t->is->name);
-        if ((rc = remove_namesake(r, creation, &namesake)))
+        if ((rc = remove_namesake(r, &current, &namesake)))
             return rc;
     }
     if (rc || !namesake.exists)

@@ -102,8 +102,7 @@ int rw_restore_describe_topic(struct rw_restore *r, const char *name, struct rw_
     return survey_settings(r, RW_OF_TOPIC(name), &into->settings);
 }
 
-/* An interrupted run may have closed it. The plan gets the settings that it had before. */
-static void mark_replaced(const struct rw_saved_topic *was, struct rw_present_topic *is)
+void rw_restore_mark_replaced(const struct rw_saved_topic *was, struct rw_present_topic *is)
 {
     const struct rw_known_settings all = is->settings;
     const struct rw_str limit = rw_known_pending(all);
@@ -183,7 +182,7 @@ int rw_restore_survey_topics(struct rw_restore *r)
             !rw_topic_stems_from(was, is))
             rc = survey_topic(r, i, name_beside_audit(r, was->name));
         if (!rc && r->args.replaces && rw_topic_needs_replacing(&r->saved, was, is))
-            mark_replaced(was, is);
+            rw_restore_mark_replaced(was, is);
     }
     return rc;
 }

@@ -50,6 +50,20 @@ static void set_error(resource_out *row, struct rw_api_failure f)
     row->error_message = f.why;
 }
 
+/* With the retriable error that the client would get a moment later, after the deletion. */
+static void reject_frozen_topics(struct altering *a)
+{
+    const struct rw_api_failure frozen = {
+        RW_KERR_UNKNOWN_TOPIC_OR_PARTITION,
+        RW_STR_LIT("The topic is being replaced: retry when restore --replace has finished")};
+    for (int32_t i = 0; i < a->asked.n_resources; i++) {
+        if (rw_closed_topic_is_frozen(rw_api_meta(a->req), &a->asked.resources[i])) {
+            set_error(&a->out.responses[i], frozen);
+            a->sent.resources[i].n_configs = 0;
+        }
+    }
+}
+
 /* ---- the answer ---- */
 
 static void answer_in_old_form(struct altering *a)
@@ -69,6 +83,7 @@ static void answer_in_old_form(struct altering *a)
 
 static void altering_answer(struct altering *a)
 {
+    reject_frozen_topics(a); /* again, since the restore may have overtaken the change */
     if (a->req->api->key == RW_API_ALTER_CONFIGS) {
         answer_in_old_form(a);
         return;
@@ -216,6 +231,8 @@ static void alter(struct rw_request *req, const struct rw_incremental_alter_conf
     }
     if (fine && rw_own_keys_travel_apart(req->shard))
         fine = prepare_for_elsewhere(a);
+    if (fine)
+        reject_frozen_topics(a);
     if (!fine) {
         rw_api_no_memory(req);
     } else if (!needs_controller && req->api->key != RW_API_ALTER_CONFIGS) {

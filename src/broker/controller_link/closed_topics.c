@@ -1,6 +1,7 @@
 /* See closed_topics.h. */
 #include "broker/controller_link/closed_topics.h"
 
+#include "admin/recreated.h"
 #include "broker/controller_link/own_keys.h"
 #include "meta/restoring.h"
 
@@ -47,6 +48,21 @@ static int apply_limit(resource_in *r, const struct rw_meta_topic *t, struct rw_
     return 1;
 }
 
+static const struct rw_meta_topic *topic_of(const struct rw_meta *meta, const resource_in *r)
+{
+    return r->resource_type == RW_RESOURCE_TOPIC ? rw_meta_topic(meta, r->resource_name) : NULL;
+}
+
+bool rw_closed_topic_is_frozen(const struct rw_meta *meta, const resource_in *r)
+{
+    const struct rw_meta_topic *t = topic_of(meta, r);
+    char origin[RW_RECREATED_ORIGIN_SIZE];
+    return t && rw_topic_own_value(t, RW_STR_LIT(RW_RESTORE_PENDING_KEY)).n > 0 &&
+           rw_str_eq(rw_topic_own_value(t, RW_STR_LIT(RW_RESTORE_ORIGIN_KEY)),
+                     rw_recreated_origin(t->id, origin)) &&
+           !find_change(r, RW_RESTORE_PENDING_KEY);
+}
+
 int rw_closed_topics_rewrite(const struct rw_meta *meta,
                              const struct rw_incremental_alter_configs_request *in,
                              struct rw_arena *arena)
@@ -54,9 +70,10 @@ int rw_closed_topics_rewrite(const struct rw_meta *meta,
     int result = 0;
     for (int32_t i = 0; result >= 0 && i < in->n_resources; i++) {
         resource_in *r = &in->resources[i];
-        const struct rw_meta_topic *t =
-            r->resource_type == RW_RESOURCE_TOPIC ? rw_meta_topic(meta, r->resource_name) : NULL;
-        if (!rw_topic_is_being_restored(t))
+        const struct rw_meta_topic *t = topic_of(meta, r);
+        const bool is_frozen = rw_closed_topic_is_frozen(meta, r);
+        result |= is_frozen;
+        if (is_frozen || !rw_topic_is_being_restored(t))
             continue;
         config_in *limit = find_change(r, RW_CLOSING_KEY);
         const config_in *pending = find_change(r, RW_RESTORE_PENDING_KEY);
