@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """ApiVersions, Metadata and DescribeCluster, in every version: metadata.py ROLLWAY"""
 
-from kit import ONE_SHARD, Broker, main, same, scenario
+import re
+
+from kit import ONE_SHARD, TOP, Broker, main, same, scenario, text_of
 from kit.kwire import APIS, ERRORS, ZERO_UUID
 from shared import broker, error, topic
 
@@ -22,6 +24,14 @@ def _():
         wanted = {"group.version": 1, "share.version": 1, "transaction.version": 2}
         same(wanted if version > 2 else {}, levels)
         same(version > 2, got["finalized_features_epoch"] >= 0)
+
+
+@scenario("the manual lists the advertised API versions")
+def _():
+    page = text_of(TOP + "/docs/reference/api-versions.md")
+    rows = re.findall(r"\| (\d+) \| \w+ \| (\d+) \| (\d+) \|", page)
+    same([(k["api_key"], k["min_version"], k["max_version"])
+          for k in broker.ask("ApiVersions", 0)["api_keys"]], [tuple(map(int, r)) for r in rows])
 
 
 @scenario("ApiVersions: a client software name that is none is INVALID_REQUEST")

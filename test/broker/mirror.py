@@ -10,7 +10,6 @@ import re
 import shutil
 import socket
 import subprocess
-import time
 import types
 
 from kit import Broker, errors, free_port, main, numbered, same, scenario, text_of, until, values

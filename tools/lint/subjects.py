@@ -21,7 +21,7 @@ LISTS = [
 def main() -> None:
     top = common.root()
     program = os.path.join(top, os.environ.get("ROLLWAY_BUILD", "build"), "rollway")
-    subjects = re.findall(r"(?m)^## (.*)", common.read(top, INDEX))
+    subjects = re.findall(r"(?m)^###? (.*)", common.read(top, INDEX))
     found = common.Findings()
     for table, arguments, heading, row in LISTS:
         text = subprocess.check_output([program, *arguments.split(), "--color=never"], text=True)
