@@ -1,14 +1,15 @@
 /* The keys of permissions and quotas: rows of the table in table.c. */
 {"authorizer.class.name", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY, .fallback = "",
  BROKER(access.authorizer),
- .doc = "With " RW_STANDARD_AUTHORIZER ", everything needs a permission that an ACL gives. "
-        "Empty: whoever gets in may do everything."},
+ .doc = "With " RW_STANDARD_AUTHORIZER
+        ", every operation must be allowed by an ACL. If empty, every client that can connect and "
+        "authenticate has full access."},
 {"super.users", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY, BROKER(access.super_users),
- .doc = "Users who need no ACL, as in User:admin;User:CN=node,O=shop. The nodes' own users belong "
-        "here."},
+ .doc = "Users who bypass ACLs, as in User:admin;User:CN=node,O=shop. Include the nodes' own "
+        "users."},
 {"allow.everyone.if.no.acl.found", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_SECURITY,
  .fallback = "false", BROKER(access.is_open_without_acl),
- .doc = "Everybody may do everything with a resource that no ACL of anybody applies to."},
+ .doc = "Gives all users full access to any resource that has no matching ACL."},
 {"rollway.initial.users", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_SECURITY,
  BROKER(access.initial_users),
  .doc = "SCRAM users that a new cluster begins with, as in "
@@ -31,18 +32,18 @@
         "Unset: ANONYMOUS."},
 {"rollway.http.anonymous", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_SECURITY, .fallback = "",
  .one_of = "search|ingest|rpc|schemas",
- .doc = "On a node with logins, the routes that also accept callers without a login, as "
-        "ANONYMOUS."},
+ .doc = "On a node with authentication, the HTTP routes that also accept unauthenticated callers, "
+        "as ANONYMOUS."},
 {"rollway.syslog.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS,
  BROKER(access.syslog_user),
- .doc = "The user as whom syslog messages are written. If unset, the user is ANONYMOUS, and a "
-        "node with logins accepts only senders with a client certificate."},
+ .doc = "The user whose permissions apply to syslog messages. If unset, the user is ANONYMOUS, "
+        "and a node with authentication accepts only senders with a client certificate."},
 {"rollway.http.metrics.open", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_MONITORING,
  .fallback = "false", BROKER(access.are_metrics_open),
- .doc = "With logins or an authorizer, serve /metrics to everybody, not only to users who may "
-        "describe the cluster. The metrics name all topics and groups."},
+ .doc = "With authentication or an authorizer, serve /metrics to everyone instead of requiring "
+        "Describe on the cluster. The metrics reveal all topic and group names."},
 {"rollway.audit.topic", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY,
- .doc = "A topic that also gets the audit log: who changed what, and who was refused."},
+ .doc = "Topic that receives a copy of the audit log, which records changes and denied requests."},
 {"quota.window.num", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_SECURITY, .fallback = "11",
  RANGE(1, INT32_MAX), BROKER(access.quota_windows),
  .doc = "A client that was idle may use the quota of this many windows, minus one, in a burst."},

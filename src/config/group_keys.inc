@@ -20,11 +20,11 @@
  .doc = "Longest session.timeout.ms that a classic member may ask for."},
 {"group.max.size", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_GROUPS,
  .fallback = "2147483647", RANGE(1, INT32_MAX), BROKER(groups.size_max),
- .doc = "Most members of a classic group."},
+ .doc = "Maximum number of members in a classic group."},
 {"group.coordinator.rebalance.protocols", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_GROUPS,
  .fallback = "classic,consumer,streams", BROKER(groups.protocols),
- .doc = "Without consumer in this list, KIP-848 members are refused. Classic groups are always "
-        "served, streams groups never."},
+ .doc = "KIP-848 members are rejected unless this list contains consumer. Classic groups are "
+        "always supported, and streams groups never are."},
 {"group.consumer.assignors", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_GROUPS,
  .fallback = "uniform,range", BROKER(groups.assignors),
  .doc = "Assignors that KIP-848 members may choose, of uniform and range; the first is the "
@@ -36,7 +36,7 @@
         "downgrade or disabled."},
 {"group.consumer.max.size", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_GROUPS,
  .fallback = "2147483647", RANGE(1, INT32_MAX), BROKER(groups.consumer_size_max),
- .doc = "Most members of a KIP-848 group."},
+ .doc = "Maximum number of members in a KIP-848 group."},
 {"group.consumer.session.timeout.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_GROUPS,
  .unit = RW_UNIT_MS, .fallback = "45000", RANGE(1, INT32_MAX), BROKER(groups.consumer_session_ms),
  .doc = "A KIP-848 member is removed after this long without a heartbeat."},

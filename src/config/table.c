@@ -37,7 +37,7 @@
     {                                                                                              \
         .name = (key), .scope = RW_SCOPE_BROKER, .type = RW_CONFIG_##kind,                         \
         .flags = RW_CONFIG_COMPAT | (more),                                                        \
-        .doc = "Accepted so that configuration files of Apache Kafka load.", __VA_ARGS__           \
+        .doc = "Accepted for compatibility with Apache Kafka's configuration files.", __VA_ARGS__  \
     }
 #define IDLE(key, kind, ...) KAFKA(key, kind, 0, .fallback = __VA_ARGS__)
 #define LIVE(key, kind, ...) KAFKA(key, kind, RW_CONFIG_DYNAMIC, .fallback = __VA_ARGS__)
@@ -141,12 +141,12 @@ static const struct rw_config_key table[] = {
     /* identity */
     {"node.id", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, RANGE(0, INT32_MAX),
      .synonyms = {{"broker.id", 1}},
-     BROKER(node_id), .doc = "Number of this broker, unique in the cluster."},
+     BROKER(node_id), .doc = "Id of this node, unique within the cluster."},
     {"broker.id", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .fallback = "1",
      RANGE(-1, INT32_MAX),
      .doc = "Older name of node.id."},
     {"cluster.id", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_CLUSTER, BROKER(cluster_id),
-     .doc = "Identity of the cluster; made up for a new data directory when not given."},
+     .doc = "Id of the cluster. If unset, a new data directory gets a generated id."},
     {"broker.rack", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_CLUSTER, BROKER(rack),
      .doc = "Rack or availability zone of this broker."},
 
@@ -161,14 +161,14 @@ static const struct rw_config_key table[] = {
             "addresses on this machine, and an empty host for every address of the machine."},
     {"advertised.listeners", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE,
      .doc = "Addresses that clients are told to connect to, as NAME://host:port. The default is "
-            "the value of listeners. A listener on every address advertises this machine's name "
-            "if that resolves to the address that the client connected to. Otherwise it "
-            "advertises the name that the client asked for by TLS, or that address."},
+            "the value of listeners. A wildcard listener advertises this machine's name if that "
+            "name resolves to the address that the client connected to. Otherwise it advertises "
+            "the client's TLS server name (SNI), or that address."},
     {"rollway.advertised.neighbors", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE,
      .doc = "For a single broker that advertises localhost because its port is forwarded: the "
-            "clients that reach it directly, and are told the address that they connected to. It "
-            "lists addresses and networks, with ! before those to leave out: "
-            "172.17.0.0/16,!172.17.0.1. The container image sets it."},
+            "addresses and networks of clients that reach it directly. The broker advertises to "
+            "them the address that they connected to. A leading ! excludes an entry, as in "
+            "172.17.0.0/16,!172.17.0.1. The container image sets this key."},
     {"listener.security.protocol.map", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_SECURITY,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
@@ -176,13 +176,13 @@ static const struct rw_config_key table[] = {
     {"socket.send.buffer.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE,
      .unit = RW_UNIT_BYTES,
      .fallback = "-1", RANGE(-1, INT32_MAX), BROKER(socket_send_buffer_bytes),
-     .doc = "SO_SNDBUF of client connections; -1 (the default, not 102400) leaves it to the "
-            "system, which adapts it."},
+     .doc = "SO_SNDBUF of client connections. With -1, the kernel tunes it. Kafka's default is "
+            "102400."},
     {"socket.receive.buffer.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE,
      .unit = RW_UNIT_BYTES,
      .fallback = "-1", RANGE(-1, INT32_MAX), BROKER(socket_receive_buffer_bytes),
-     .doc = "SO_RCVBUF of client connections; -1 (the default, not 102400) leaves it to the "
-            "system, which adapts it."},
+     .doc = "SO_RCVBUF of client connections. With -1, the kernel tunes it. Kafka's default is "
+            "102400."},
     {"socket.listen.backlog.size", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .fallback = "512",
      RANGE(1, INT32_MAX), BROKER(listen_backlog),
      .doc = "Connections that may wait to be accepted (Kafka's default is 50)."},
@@ -193,50 +193,50 @@ static const struct rw_config_key table[] = {
     {"rollway.http.advertised.url", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_NODE,
      .check = check_web_address,
      .expected = "a URL that begins with http:// or https://",
-     .doc = "Where a browser reaches this node's console, for the links in other nodes' consoles. "
-            "Unset: its advertised host with the port of rollway.http.listen."},
+     .doc = "URL of this node's console, used for links from other nodes' consoles. The default "
+            "is the advertised host with the port of rollway.http.listen."},
     {"rollway.http.search", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS, .fallback = "off",
      .dev = "local", .one_of = "off|local|on", BROKER(http_search),
-     .doc = "Who may read records over HTTP (rollway search, Grafana, the console): nobody, this "
-            "machine, or all who reach the port."},
+     .doc = "Who may read records over HTTP (rollway search, Grafana, the console): nobody (off), "
+            "clients on this machine (local), or any client (on)."},
     {"rollway.http.search.token", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_LOGS,
      BROKER(http_search_token),
-     .doc = "When set, readers must send it as bearer token or as password."},
+     .doc = "If set, HTTP readers must send this value as a bearer token or password."},
     {"rollway.http.ingest", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS, .fallback = "off",
      .dev = "local", .one_of = "off|local|on", BROKER(http_ingest),
-     .doc = "Who may write records over HTTP: nobody, this machine, or all who reach the port."},
+     .doc = "Who may write records over HTTP: nobody (off), clients on this machine (local), or "
+            "any client (on)."},
     {"rollway.http.ingest.token", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_LOGS,
      BROKER(http_ingest_token),
-     .doc = "When set, writers must send it as bearer token or as password."},
+     .doc = "If set, HTTP writers must send this value as a bearer token or password."},
     {"rollway.http.rpc", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_RECORDS, .fallback = "off",
      .dev = "local", .one_of = "off|local|on", BROKER(http_rpc),
-     .doc = "Who may call the gRPC services and their JSON routes, as the console does: nobody, "
-            "this machine, or all who reach the port."},
+     .doc = "Who may call the gRPC services and their JSON routes, which the console uses: nobody "
+            "(off), clients on this machine (local), or any client (on)."},
     {"rollway.http.rpc.token", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_RECORDS,
      BROKER(http_rpc_token),
-     .doc = "When set, callers must send it as bearer token or as password."},
+     .doc = "If set, gRPC and JSON clients must send this value as a bearer token or password."},
     {"rollway.http.rpc.read.only", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_RECORDS,
      .fallback = "false", BROKER(http_rpc_read_only),
-     .doc = "Refuses all gRPC and JSON calls that write records, join a group or change anything."},
+     .doc = "Rejects all gRPC and JSON calls that write records, join a group or change anything."},
     {"rollway.http.rpc.message.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_RECORDS,
      .unit = RW_UNIT_BYTES, .fallback = "8388608", RANGE(65536, 1 << 28), BROKER(rpc_bytes_max),
      .doc = "Largest gRPC message that a client may send, before and after decompression."},
     {"rollway.http.schemas", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SCHEMAS, .fallback = "off",
      .dev = "local", .one_of = "off|local|on", BROKER(http_schemas),
-     .doc = "Who may use the schema registry over HTTP: nobody, this machine, or all who reach the "
-            "port."},
+     .doc = "Who may use the schema registry over HTTP: nobody (off), clients on this machine "
+            "(local), or any client (on)."},
     {"rollway.http.schemas.token", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_SCHEMAS,
      BROKER(http_schemas_token),
-     .doc = "When set, the registry's clients must send it as bearer token or as password."},
+     .doc = "If set, schema registry clients must send this value as a bearer token or password."},
     {"rollway.http.hosts", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_SECURITY, BROKER(http_hosts),
-     .doc = "Public DNS names under which search and ingestion answer without a token."},
+     .doc = "Public DNS names under which search and ingestion accept requests without a token."},
     {"rollway.ingest.topic", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS, .fallback = "logs",
-     BROKER(ingest_topic), .doc = "Topic for HTTP ingestion when the request names none."},
+     BROKER(ingest_topic), .doc = "Topic for HTTP ingestion requests that do not specify one."},
     {"rollway.ingest.spread", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "connection", .check = check_spread, .expected = RW_SPREAD_WORDS,
-     .doc = "What chooses the partition of an ingested line, when the request does not "
-            "say: " RW_SPREAD_WORDS "."},
+     .doc = "How ingested lines are partitioned by default: " RW_SPREAD_WORDS "."},
     {"rollway.ingest.request.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_LOGS,
      .unit = RW_UNIT_BYTES, .fallback = "33554432", RANGE(65536, 1 << 28), BROKER(ingest_bytes_max),
      .doc = "Largest body of an ingestion request, before and after decompression."},
@@ -248,26 +248,26 @@ static const struct rw_config_key table[] = {
     /* storage */
     {"log.dirs", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE, .synonyms = {{"log.dir", 1}},
      BROKER(log_dirs),
-     .doc = "Directory of the data."},
+     .doc = "The data directory."},
     {"log.dir", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_NODE, .fallback = "/var/lib/rollway",
-     .dev = "rollway-data", .doc = "Directory of the data when log.dirs is not set."},
+     .dev = "rollway-data", .doc = "The data directory, if log.dirs is unset."},
     {"num.recovery.threads.per.data.dir", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "2",
      RANGE(1, INT32_MAX), BROKER(recovery_threads),
-     .doc = "Logs that are opened and recovered at the same time. While it is not set, there are "
-            "16, or one per core if that is more."},
+     .doc = "Number of logs that are opened and recovered in parallel. If unset: 16, or one per "
+            "core if that is more."},
     {"rollway.log.idle.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_NODE, .unit = RW_UNIT_MS,
      .fallback = "60000", RANGE(1, INT64_MAX), BROKER(log_idle_ms),
-     .doc = "Time after which the files of a partition that nobody uses are closed."},
+     .doc = "Time after which the files of an idle partition are closed."},
     {"rollway.memory.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_NODE, .unit = RW_UNIT_BYTES,
      .fallback = "0", RANGE(0, INT64_MAX), BROKER(memory_bytes),
-     .doc = "Memory that is divided among requests, searches, indexing, caches, compaction and "
-            "cold storage; 0: what the machine or a control group grants."},
+     .doc = "Memory budget that is divided among requests, searches, indexing, caches, compaction "
+            "and tiered storage. With 0, it is the machine's memory or the cgroup limit."},
     {"rollway.log.pool.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_NODE,
      .unit = RW_UNIT_BYTES, .fallback = "67108864", RANGE(0, INT64_MAX), BROKER(log_pool_bytes),
-     .doc = "Most memory for the newest records of busy partitions, and for the direct writes of "
-            "followers. What finds no room there goes through the page cache. While it is not "
-            "set, at most 1/32 of rollway.memory.bytes."},
+     .doc = "Maximum memory for the newest records of busy partitions and for followers' direct "
+            "writes. Data that does not fit uses the page cache. If unset, it is capped at 1/32 "
+            "of rollway.memory.bytes."},
     {"log.retention.check.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_MS, .fallback = "300000", RANGE(1, INT64_MAX), BROKER(retention_check_ms),
      .doc = "How often retention looks for segments to delete."},
@@ -275,29 +275,29 @@ static const struct rw_config_key table[] = {
      BROKER(cleaner.enable), .doc = "Whether topics with cleanup.policy=compact are compacted."},
     {"log.cleaner.threads", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "1", RANGE(0, INT32_MAX), BROKER(cleaner.threads),
-     .doc = "How many partitions are compacted at a time; 0 pauses compaction. While it is "
-            "not set, a quarter of the cores, as far as there are 128 MiB for the keys of each."},
+     .doc = "Number of partitions that are compacted in parallel; 0 pauses compaction. If unset: "
+            "a quarter of the cores, limited so that each thread has 128 MiB for keys."},
     {"log.cleaner.backoff.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_MS, .flags = RW_CONFIG_DYNAMIC, .fallback = "15000", RANGE(0, INT64_MAX),
      BROKER(cleaner.backoff_ms), .doc = "How often the cleaner looks for partitions to compact."},
     {"log.cleaner.dedupe.buffer.size", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_BYTES,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "134217728", BROKER(cleaner.map_bytes),
-     .doc = "Most memory for the keys of all running compactions; taken as needed. While it is not "
-            "set, at most 1/16 of rollway.memory.bytes; and unless log.cleaner.threads is set, the "
-            "default counts for each compaction."},
+     .doc = "Maximum memory for the keys of all running compactions, allocated on demand. If "
+            "unset, the total is capped at 1/16 of rollway.memory.bytes, and the default applies "
+            "per compaction unless log.cleaner.threads is set."},
     {"log.cleaner.io.buffer.load.factor", RW_SCOPE_BROKER, RW_CONFIG_DOUBLE, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "0.9", BROKER(cleaner.map_load_factor),
-     .doc = "How full the table of keys may get; kept between 0.25 and 0.95."},
+     .doc = "Maximum load factor of compaction's key table, clamped to between 0.25 and 0.95."},
     {"log.cleaner.io.buffer.size", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_BYTES, .flags = RW_CONFIG_DYNAMIC, .fallback = "524288", RANGE(0, INT32_MAX),
      BROKER(cleaner.io_bytes),
-     .doc = "Memory for the read and write buffers of all running compactions. While it is not "
-            "set, the default counts for each."},
+     .doc = "Memory for the read and write buffers of all running compactions. If unset, the "
+            "default applies per compaction."},
     {"log.cleaner.io.max.bytes.per.second", RW_SCOPE_BROKER, RW_CONFIG_DOUBLE, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "1.7976931348623157E308",
      BROKER(cleaner.bytes_per_second),
-     .doc = "Limit on what all compactions together read and write."},
+     .doc = "Maximum combined read and write rate of all compactions."},
     {"log.flush.offset.checkpoint.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_MS, .fallback = "60000", RANGE(0, INT32_MAX), BROKER(recovery_checkpoint_ms),
      .doc = "How often the recovery points are written."},
@@ -316,42 +316,40 @@ static const struct rw_config_key table[] = {
     {"metadata.log.max.record.bytes.between.snapshots", RW_SCOPE_BROKER, RW_CONFIG_LONG,
      RW_ABOUT_CLUSTER, .unit = RW_UNIT_BYTES, .fallback = "20971520", RANGE(1, INT64_MAX),
      BROKER(metadata_snapshot_bytes),
-     .doc = "Bytes written to the metadata log after which a snapshot is made and they are "
-            "deleted."},
+     .doc = "Bytes written to the metadata log before a snapshot replaces them."},
     {"rollway.takeover.anyway", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_START,
      .fallback = "false", BROKER(takeover_anyway),
-     .doc = "Start on the data directory or the settings of an Apache Kafka even if some of its "
-            "ACLs, policies or users' passwords would not be enforced, or its tiered storage "
-            "would not be served."},
+     .doc = "Start on Apache Kafka's data directory or configuration even if some of its ACLs, "
+            "policies or passwords would not be enforced, or its tiered storage would not be "
+            "served."},
     {"rollway.ignore.dynamic.keys", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE, .fallback = "",
-     .doc = "Keys whose dynamic values this node passes over: the way back from a limit of "
-            "connections or a trust store that locks the operator out."},
+     .doc = "Keys whose dynamic values this node ignores. Use it to regain access when a "
+            "connection limit or a trust store has locked you out."},
     {"rollway.disk.warn.percent", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "80", RANGE(1, 100),
      BROKER(disk_warn_percent),
-     .doc = "Used space of the data disk at which the broker warns and forces retention."},
+     .doc = "Disk usage at which the broker warns and runs retention immediately."},
     {"rollway.disk.throttle.percent", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "95",
      RANGE(1, 100), BROKER(disk_throttle_percent),
-     .doc = "Used space at which producers are slowed down."},
+     .doc = "Disk usage at which producers are throttled."},
     {"rollway.disk.refuse.percent", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "98", RANGE(1, 100),
      BROKER(disk_refuse_percent),
-     .doc = "Used space at which produce requests get a retriable error."},
+     .doc = "Disk usage at which produce requests fail with a retriable error."},
     {"rollway.disk.free.bytes.min", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .unit = RW_UNIT_BYTES,
      .fallback = "0", RANGE(0, INT64_MAX), BROKER(disk_free_bytes_min),
-     .doc = "Free space below which writes are refused whatever the percentage says; 0: 1 % of "
-            "the disk, at most 64 MiB."},
+     .doc = "Free space below which writes are rejected, regardless of the percentage. With 0, it "
+            "is 1 % of the disk, at most 64 MiB."},
 
     /* topics */
     {"num.partitions", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS, .fallback = "1",
      RANGE(1, INT32_MAX), BROKER(num_partitions),
-     .doc = "Partitions of an automatically created topic, and of a topic created without a "
-            "number."},
+     .doc = "Default partition count of new topics, including automatically created ones."},
     {"default.replication.factor", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_CLUSTER,
      .fallback = "1", RANGE(1, 32767),
-     BROKER(default_replication_factor), .doc = "Replicas of a topic created without a number."},
+     BROKER(default_replication_factor), .doc = "Default replication factor of new topics."},
     {"auto.create.topics.enable", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_RECORDS,
      .fallback = "true",
      BROKER(auto_create_topics), .doc = "Create a topic when a client asks for its metadata."},
@@ -359,33 +357,34 @@ static const struct rw_config_key table[] = {
      .fallback = "true", BROKER(delete_topics), .doc = "Allow topics to be deleted."},
     {"rollway.topic.partitions.max", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .fallback = "10000", RANGE(1, 1000000), BROKER(topic_partitions_max),
-     .doc = "Most partitions that one request may create."},
+     .doc = "Maximum number of partitions that one request may create."},
     {"rollway.partitions.max", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .fallback = "100000",
-     RANGE(1, 10000000), BROKER(partitions_max), .doc = "Most partitions on this broker."},
+     RANGE(1, 10000000), BROKER(partitions_max),
+     .doc = "Maximum number of partitions on this broker."},
     {"rollway.coordinator.ids.max", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE,
      .fallback = "100000", RANGE(1, INT32_MAX), BROKER(coordinator_ids_max),
-     .doc = "Most groups in one partition of __consumer_offsets, and most transactional ids in "
-            "one of __transaction_state. At the limit, those that have been unused longest "
+     .doc = "Maximum number of groups per partition of __consumer_offsets, and of transactional "
+            "ids per partition of __transaction_state. At the limit, the least recently used ones "
             "expire early."},
 
     /* limits */
     {"socket.request.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE,
      .unit = RW_UNIT_BYTES, .fallback = "104857600", RANGE(1, INT32_MAX), BROKER(request_bytes_max),
-     .doc = "Largest request; a larger one closes the connection."},
+     .doc = "Maximum request size. A larger request closes the connection."},
     {"fetch.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS, .unit = RW_UNIT_BYTES,
      .fallback = "57671680", RANGE(1024, INT32_MAX), BROKER(fetch_bytes_max),
-     .doc = "Most bytes that one fetch answers."},
+     .doc = "Maximum number of bytes in one fetch response."},
     {"max.incremental.fetch.session.cache.slots", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .fallback = "1000",
      RANGE(0, INT32_MAX), BROKER(fetch_sessions_max),
-     .doc = "Most fetch sessions; further consumers send and get full lists of partitions."},
+     .doc = "Maximum number of incremental fetch sessions. Further consumers use full fetches."},
     {"max.request.partition.size.limit", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .fallback = "2000", RANGE(1, INT32_MAX), BROKER(described_partitions_max),
-     .doc = "Most partitions on one page of DescribeTopicPartitions."},
+     .doc = "Maximum number of partitions in one DescribeTopicPartitions response."},
     {"queued.max.requests", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .fallback = "500",
      RANGE(1, INT32_MAX), BROKER(queued_requests_max),
-     .doc = "Most requests of one connection that may be in progress; the broker then stops "
-            "reading from it."},
+     .doc = "Maximum number of requests in flight per connection. At the limit, the broker stops "
+            "reading from that connection."},
     {"queued.max.request.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_NODE,
      .unit = RW_UNIT_BYTES, .fallback = "-1", RANGE(INT64_MIN, INT64_MAX), BROKER(queued_bytes_max),
      .doc = "Total memory for requests and responses, at which the broker stops reading "
@@ -393,16 +392,16 @@ static const struct rw_config_key table[] = {
     {"rollway.connection.send.queue.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_NODE,
      .unit = RW_UNIT_BYTES,
      .fallback = "4194304", RANGE(65536, INT64_MAX), BROKER(send_queue_bytes_max),
-     .doc = "Bytes of unsent responses of one connection before its requests wait."},
+     .doc = "Bytes of unsent responses at which the broker pauses a connection's requests."},
     {"max.connections", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "2147483647",
      RANGE(0, INT32_MAX), BROKER(connections_max),
-     .doc = "Most connections in total; never more than three quarters of the open files that "
-            "the system allows. 0 counts as 1, so that an administrator can still connect."},
+     .doc = "Maximum number of connections, capped at three quarters of the open file limit. 0 is "
+            "treated as 1, so that an administrator can still connect."},
     {"max.connections.per.ip", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "2147483647",
      RANGE(0, INT32_MAX), BROKER(connections_max_per_ip),
-     .doc = "Most connections from one address. It cannot be set to 0 while brokers run."},
+     .doc = "Maximum number of connections from one address. It cannot be set to 0 dynamically."},
     {"connections.max.idle.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_NODE, .unit = RW_UNIT_MS,
      .fallback = "600000", RANGE(INT64_MIN, INT64_MAX), BROKER(connections_max_idle_ms),
      .doc = "Idle time after which a connection is closed."},
@@ -415,17 +414,17 @@ static const struct rw_config_key table[] = {
      BROKER(search_threads), .doc = "Threads that run searches; 0: one per core."},
     {"rollway.search.timeout.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_LOGS,
      .unit = RW_UNIT_MS, .fallback = "120000", RANGE(1, INT64_MAX), BROKER(search_timeout_ms),
-     .doc = "Time that a search may read without giving a result before it is stopped."},
+     .doc = "A search is stopped after reading for this long without returning a result."},
     {"rollway.search.memory.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_LOGS,
      .unit = RW_UNIT_BYTES,
      .fallback = "33554432", RANGE(65536, INT32_MAX), BROKER(search_memory_bytes),
-     .doc = "Memory for the groups of one search, on each thread. Its rows may take a quarter as "
-            "much, and an export may use this much to sort lines that are out of time order. "
-            "rollway.memory.bytes bounds all searches together."},
+     .doc = "Memory per thread for the aggregation groups of one search. Result rows may use a "
+            "quarter of this size, and an export may use this much to sort lines by time. "
+            "rollway.memory.bytes limits all searches together."},
     {"rollway.search.index.threads", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_LOGS, .fallback = "1",
      RANGE(1, 256), BROKER(search_index_threads),
-     .doc = "Threads that build indexes, with up to 50 MB each. While it is not set, half of the "
-            "cores, as far as they fit into 1/16 of rollway.memory.bytes."},
+     .doc = "Threads that build search indexes, using up to 50 MB each. If unset: half of the "
+            "cores, limited to what fits into 1/16 of rollway.memory.bytes."},
     {"rollway.search.index.busy.percent", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_LOGS,
      .fallback = "80", RANGE(1, 100), BROKER(search_index_percent),
      .doc = "Share of its time that an index thread may spend on reading records."},
@@ -435,17 +434,18 @@ static const struct rw_config_key table[] = {
     {"rollway.search.stripe.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_LOGS,
      .unit = RW_UNIT_BYTES,
      .fallback = "67108864", RANGE(262144, 268435456), BROKER(search_stripe_bytes),
-     .doc = "Decompressed records that one index file covers."},
+     .doc = "Bytes of decompressed records that one search index file covers."},
     {"rollway.search.cache.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_LOGS,
      .unit = RW_UNIT_BYTES, .fallback = "67108864", RANGE(0, INT64_MAX), BROKER(search_cache_bytes),
-     .doc = "Memory for parts of indexes, decompressed batches and counts that searches used. "
-            "While it is not set, at most 1/16 of rollway.memory.bytes."},
+     .doc = "Memory for the search cache, which holds index blocks, decompressed batches and "
+            "counts. If unset, it is capped at 1/16 of rollway.memory.bytes."},
     {"rollway.search.cache.disk.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_LOGS,
      .unit = RW_UNIT_BYTES,
      .fallback = "134217728", RANGE(0, INT64_MAX), BROKER(search_disk_cache_bytes),
-     .doc = "Size of the file that keeps counts over a restart; 0: none."},
+     .doc = "Size of the file that keeps cached search counts across restarts; 0 disables it."},
     {"rollway.search.cache.redis.host", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS,
-     BROKER(search_redis_host), .doc = "A Redis server in which brokers share counts."},
+     BROKER(search_redis_host),
+     .doc = "Redis server through which brokers share cached search counts."},
     {"rollway.search.cache.redis.port", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_LOGS,
      .fallback = "6379",
      RANGE(1, 65535), BROKER(search_redis_port), .doc = "Port of the Redis server."},
@@ -455,30 +455,30 @@ static const struct rw_config_key table[] = {
     /* threads */
     {"rollway.cores", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .fallback = "0",
      RANGE(0, 1024), BROKER(cores),
-     .doc = "Cores by which the shards and all pools of threads are counted; 0: what the machine "
-            "or a control group grants. It binds no thread to a core."},
+     .doc = "Number of CPU cores used to size the shards and thread pools. With 0, it is the "
+            "machine's core count or the cgroup limit. Threads are not pinned to cores."},
     {"rollway.shards", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .fallback = "0",
      RANGE(0, 256), BROKER(shards),
      .doc = "Event loops, each with its own thread, connections and partitions; 0: one per core "
             "up to four, or a quarter of the cores if that is more."},
     {"num.io.threads", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "8", RANGE(1, INT32_MAX), BROKER(io_threads),
-     .doc = "Syncs that run at the same time, and reads that wait for the disk. While it is not "
-            "set, there is one of each per core, but at least 16 syncs and 4 reads."},
+     .doc = "Number of concurrent syncs, and of concurrent blocking disk reads. If unset: one of "
+            "each per core, but at least 16 syncs and 4 reads."},
 
     /* diagnostics */
     {"rollway.backlog.check.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_MONITORING,
      .unit = RW_UNIT_MS, .fallback = "60000", RANGE(100, INT32_MAX),
-     .doc = "Health warns when what waits for the index or for the bucket has grown over this "
-            "time."},
+     .doc = "The health check warns if the indexing or upload backlog has grown over this "
+            "interval."},
     {"rollway.diag.level", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_MONITORING,
      .fallback = "info",
      .check = check_levels, .expected = "a level, or LOGGER=LEVEL,...,LEVEL", BROKER(log_level),
-     .doc = "Least level of the log lines that are written: trace, debug, info, warn, error or "
-            "fatal; also by logger, as in conn=debug,info. Read again at SIGHUP."},
+     .doc = "Minimum level of the node's own log: trace, debug, info, warn, error or fatal. It "
+            "can be set per logger, as in conn=debug,info. Reloaded on SIGHUP."},
     {"rollway.diag.format", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_MONITORING,
      .fallback = "logfmt", .dev = "text",
-     .one_of = "text|logfmt|json", BROKER(log_format), .doc = "Format of the log lines."},
+     .one_of = "text|logfmt|json", BROKER(log_format), .doc = "Format of the node's own log."},
 
     /* defaults of topics */
     {"log.cleanup.policy", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_STORAGE,
@@ -486,7 +486,7 @@ static const struct rw_config_key table[] = {
      .fallback = "delete", .one_of = "delete|compact", .doc = "Default of cleanup.policy."},
     {"log.retention.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, RANGE(INT64_MIN, INT64_MAX),
-     .doc = "Default of retention.ms; wins over log.retention.minutes and .hours."},
+     .doc = "Default of retention.ms; overrides log.retention.minutes and log.retention.hours."},
     {"log.retention.minutes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      RANGE(INT32_MIN, INT32_MAX), .doc = "Default of retention.ms in minutes."},
     {"log.retention.hours", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
@@ -500,7 +500,7 @@ static const struct rw_config_key table[] = {
      .doc = "Default of segment.bytes."},
     {"log.roll.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC,
-     RANGE(1, INT64_MAX), .doc = "Default of segment.ms; wins over log.roll.hours."},
+     RANGE(1, INT64_MAX), .doc = "Default of segment.ms; overrides log.roll.hours."},
     {"log.roll.hours", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_STORAGE,
      .fallback = "168", RANGE(1, INT32_MAX), .doc = "Default of segment.ms in hours."},
     {"log.roll.jitter.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
@@ -590,17 +590,17 @@ static const struct rw_config_key table[] = {
 #include "config/alert_keys.inc"
     {"offsets.topic.num.partitions", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_GROUPS,
      .fallback = "50",
-     RANGE(1, INT32_MAX), .doc = "Partitions that __consumer_offsets is made with."},
+     RANGE(1, INT32_MAX), .doc = "Partition count of __consumer_offsets when it is created."},
     {"offsets.topic.segment.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_GROUPS,
      .unit = RW_UNIT_BYTES, .fallback = "104857600", RANGE(1024, INT32_MAX),
-     .doc = "segment.bytes that __consumer_offsets is made with."},
+     .doc = "segment.bytes of __consumer_offsets when it is created."},
     {"transaction.max.timeout.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .unit = RW_UNIT_MS, .fallback = "900000", RANGE(1, INT32_MAX), BROKER(txn_timeout_max_ms),
      .doc = "The longest transaction.timeout.ms that a producer may ask for."},
     {"transaction.abort.timed.out.transaction.cleanup.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_INT,
      RW_ABOUT_RECORDS,
      .unit = RW_UNIT_MS, .fallback = "10000", RANGE(1, INT32_MAX), BROKER(txn_timeout_check_ms),
-     .doc = "A transaction is aborted at most this long after its time-out."},
+     .doc = "A transaction is aborted at most this long after its timeout."},
     {"transactional.id.expiration.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .unit = RW_UNIT_MS, .fallback = "604800000", RANGE(1, INT32_MAX), BROKER(txn_id_expiry_ms),
      .doc = "How long a transactional id is kept after its last transaction."},
@@ -610,44 +610,46 @@ static const struct rw_config_key table[] = {
      .doc = "A transactional id is removed at most this long after it has expired."},
     {"transaction.partition.verification.enable", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN,
      RW_ABOUT_RECORDS, .flags = RW_CONFIG_DYNAMIC, .fallback = "true", BROKER(txn_verification),
-     .doc = "Refuse transactional writes to a partition that was not added to the transaction."},
+     .doc = "Reject transactional writes to a partition that was not added to the transaction."},
     {"transaction.state.log.num.partitions", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .fallback = "50",
-     RANGE(1, INT32_MAX), .doc = "Partitions that __transaction_state is made with."},
+     RANGE(1, INT32_MAX), .doc = "Partition count of __transaction_state when it is created."},
     {"transaction.state.log.segment.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .unit = RW_UNIT_BYTES, .fallback = "104857600", RANGE(1024, INT32_MAX),
-     .doc = "segment.bytes that __transaction_state is made with."},
+     .doc = "segment.bytes of __transaction_state when it is created."},
     {"transaction.state.log.min.isr", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .fallback = "2",
-     RANGE(1, INT32_MAX), .doc = "min.insync.replicas that __transaction_state is made with."},
+     RANGE(1, INT32_MAX), .doc = "min.insync.replicas of __transaction_state when it is created."},
 
     /* topics */
     {"cleanup.policy", RW_SCOPE_TOPIC, RW_CONFIG_LIST, RW_ABOUT_STORAGE, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "delete", .one_of = "delete|compact", .synonyms = {{"log.cleanup.policy", 1}},
-     .doc = "What happens to old segments: delete, compact, or both; empty: nothing, all is kept."},
+     .doc = "What happens to old segments: delete, compact, or both. An empty value keeps "
+            "everything."},
     {"rollway.search", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_LOGS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "auto", .one_of = "auto|on|off",
      .synonyms = {{"rollway.search.default", 1}},
-     .doc = "Whether the topic is indexed and searched; auto: if it looks like logs."},
+     .doc = "Whether the topic is indexed and searched. With auto, it is if its records look like "
+            "log lines."},
     {"rollway.search.detected", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_LOGS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
-     .doc = "Set by a broker once the records have looked like logs, for rollway.search=auto."},
+     .doc = "Set by a broker when it detects log lines in a topic with rollway.search=auto."},
     {"rollway.schemas.writer", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "For the topic _schemas: Rollway's schema registry writes it, and nobody else can."},
+     .doc = "For the topic _schemas: makes Rollway's schema registry its only writer."},
     {"confluent.value.schema.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
-     .doc = "Refuse records whose value is not null and lacks the id of a schema of its subject."},
+     .doc = "Reject records whose non-null value lacks a schema id registered under its subject."},
     {"confluent.value.subject.name.strategy", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = JAVA_STRATEGY "TopicNameStrategy",
-     .one_of = STRATEGIES, .doc = "How the subject is named by which values are validated."},
+     .one_of = STRATEGIES, .doc = "How the subject name for value validation is derived."},
     {"confluent.key.schema.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
-     .doc = "Refuse records whose key is not null and lacks the id of a schema of its subject."},
+     .doc = "Reject records whose non-null key lacks a schema id registered under its subject."},
     {"confluent.key.subject.name.strategy", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = JAVA_STRATEGY "TopicNameStrategy",
-     .one_of = STRATEGIES, .doc = "How the subject is named by which keys are validated."},
+     .one_of = STRATEGIES, .doc = "How the subject name for key validation is derived."},
     {"redpanda.value.schema.id.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
      .doc = "Redpanda's name for confluent.value.schema.validation; either turns it on."},
@@ -662,16 +664,17 @@ static const struct rw_config_key table[] = {
      .one_of = STRATEGIES, .doc = "Redpanda's name for confluent.key.subject.name.strategy."},
     {"rollway.schemas.validate.content", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_SCHEMAS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
-     .doc = "What is validated must also decode by its schema. Alone it validates values."},
+     .doc = "Validated keys and values must also decode with their schema. If no other validation "
+            "is enabled, this key validates values."},
     {"rollway.mask.fields", RW_SCOPE_TOPIC, RW_CONFIG_LIST, RW_ABOUT_LOGS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Names of fields whose values are replaced with stars before they are stored, at any "
-            "depth and in any letter case."},
+     .doc = "Fields whose values are replaced with asterisks before they are stored. Names match "
+            "at any depth, ignoring case."},
     {"rollway.mask.patterns", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_LOGS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Regular expressions, one on each line, whose matches are replaced with stars before "
+     .doc = "Regular expressions, one per line, whose matches are replaced with asterisks before "
             "they are stored."},
     {"retention.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "604800000", RANGE(-1, INT64_MAX),
@@ -679,7 +682,7 @@ static const struct rw_config_key table[] = {
                   {"log.retention.minutes", 60000},
                   {"log.retention.hours", 3600000}},
      TOPIC(log.retention_ms),
-     .doc = "Age at which a segment is deleted; -1 keeps it for ever."},
+     .doc = "Age at which a segment is deleted; -1: no limit."},
     {"retention.bytes", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_BYTES,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "-1", RANGE(INT64_MIN, INT64_MAX),
      .synonyms = {{"log.retention.bytes", 1}}, TOPIC(log.retention_bytes),
@@ -700,7 +703,8 @@ static const struct rw_config_key table[] = {
     {"segment.jitter.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(0, INT64_MAX),
      .synonyms = {{"log.roll.jitter.ms", 1}, {"log.roll.jitter.hours", 3600000}},
-     TOPIC(log.segment_jitter_ms), .doc = "Random part that is taken off segment.ms."},
+     TOPIC(log.segment_jitter_ms),
+     .doc = "Maximum random jitter that is subtracted from segment.ms."},
     {"segment.index.bytes", RW_SCOPE_TOPIC, RW_CONFIG_INT, RW_ABOUT_STORAGE, .unit = RW_UNIT_BYTES,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "10485760", RANGE(4, INT32_MAX),
      .synonyms = {{"log.index.size.max.bytes", 1}}, TOPIC(log.index_bytes_max),
@@ -717,28 +721,31 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "1", RANGE(1, INT32_MAX), .synonyms = {{"min.insync.replicas", 1}},
      TOPIC(min_insync_replicas),
-     .doc = "Replicas that must have a record before acks=all is answered."},
+     .doc = "Minimum number of replicas that must have a record before an acks=all write is "
+            "acknowledged."},
     {"unclean.leader.election.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false",
      .synonyms = {{"unclean.leader.election.enable", 1}}, TOPIC(unclean_election),
-     .doc = "Whether a replica that misses acknowledged records may lead when no other can."},
+     .doc = "Whether a replica that lacks acknowledged records may become leader as a last "
+            "resort."},
     {"compression.type", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECORDS,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "producer", .one_of = "producer|uncompressed|gzip|snappy|lz4|zstd",
      .synonyms = {{"compression.type", 1}},
-     .doc = "Codec in which batches are stored; producer keeps them as they come."},
+     .doc = "Codec in which batches are stored. The value producer keeps the producer's codec."},
     {"compression.gzip.level", RW_SCOPE_TOPIC, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "-1", RANGE(-1, 9), .check = check_gzip_level, .expected = "-1, or 1 to 9",
-     .synonyms = {{"compression.gzip.level", 1}}, TOPIC(gzip_level), .doc = "Level of gzip."},
+     .synonyms = {{"compression.gzip.level", 1}}, TOPIC(gzip_level),
+     .doc = "Compression level for gzip."},
     {"compression.lz4.level", RW_SCOPE_TOPIC, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "9", RANGE(1, 17), .synonyms = {{"compression.lz4.level", 1}},
-     TOPIC(lz4_level), .doc = "Level of lz4."},
+     TOPIC(lz4_level), .doc = "Compression level for lz4."},
     {"compression.zstd.level", RW_SCOPE_TOPIC, RW_CONFIG_INT, RW_ABOUT_RECORDS,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "3", RANGE(-131072, 22), .synonyms = {{"compression.zstd.level", 1}},
-     TOPIC(zstd_level), .doc = "Level of zstd."},
+     TOPIC(zstd_level), .doc = "Compression level for zstd."},
     {"message.timestamp.type", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECORDS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "CreateTime", .one_of = "CreateTime|LogAppendTime",
      .synonyms = {{"log.message.timestamp.type", 1}},
@@ -747,15 +754,17 @@ static const struct rw_config_key table[] = {
      .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "9223372036854775807", RANGE(0, INT64_MAX),
      .synonyms = {{"log.message.timestamp.before.max.ms", 1}}, TOPIC(log.timestamp_before_max_ms),
-     .doc = "How far a timestamp may lie in the past."},
+     .doc = "How far a record's timestamp may be in the past."},
     {"message.timestamp.after.max.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_RECORDS,
      .unit = RW_UNIT_MS, .flags = RW_CONFIG_DYNAMIC, .fallback = "3600000", RANGE(0, INT64_MAX),
      .synonyms = {{"log.message.timestamp.after.max.ms", 1}}, TOPIC(log.timestamp_after_max_ms),
-     .doc = "How far a timestamp may lie in the future."},
+     .doc = "How far a record's timestamp may be in the future."},
     {"message.timestamp.difference.max.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT | RW_CONFIG_UNLISTED,
      .fallback = "9223372036854775807",
-     RANGE(0, INT64_MAX), .doc = "Older form of the two keys above; gone in Kafka 4.0."},
+     RANGE(0, INT64_MAX),
+     .doc = "Older form of message.timestamp.before.max.ms and message.timestamp.after.max.ms; "
+            "removed in Kafka 4.0."},
     {"message.format.version", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT | RW_CONFIG_UNLISTED, .fallback = "3.0-IV1",
      .check = check_format_version, .expected = "a version of Kafka up to 4.0",
@@ -766,12 +775,13 @@ static const struct rw_config_key table[] = {
     {"flush.messages", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "1", RANGE(1, INT64_MAX), .synonyms = {{"log.flush.interval.messages", 1}},
      TOPIC(log.flush_messages),
-     .doc = "1: a record is acknowledged when it is on stable storage. N: sync every N records, "
-            "acknowledge before. 9223372036854775807: leave it to the system."},
+     .doc = "With 1, a record is synced to disk before it is acknowledged. With a larger N, the "
+            "log is synced every N records, and acknowledgements do not wait. 9223372036854775807 "
+            "leaves syncing to the operating system."},
     {"flush.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "9223372036854775807", RANGE(0, INT64_MAX),
      .synonyms = {{"log.flush.interval.ms", 1}}, TOPIC(log.flush_ms),
-     .doc = "0: as flush.messages=1. Otherwise the longest time until a record is synced."},
+     .doc = "Maximum time until a record is synced. 0 is equivalent to flush.messages=1."},
     {"file.delete.delay.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "60000", RANGE(0, INT64_MAX),
      .synonyms = {{"log.segment.delete.delay.ms", 1}}, TOPIC(log.file_delete_delay_ms),
@@ -783,11 +793,11 @@ static const struct rw_config_key table[] = {
     {"min.compaction.lag.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(0, INT64_MAX),
      .synonyms = {{"log.cleaner.min.compaction.lag.ms", 1}}, TOPIC(log.min_compaction_lag_ms),
-     .doc = "Least age of a record before it is compacted."},
+     .doc = "Minimum age of a record before it can be compacted."},
     {"max.compaction.lag.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "9223372036854775807", RANGE(1, INT64_MAX),
      .synonyms = {{"log.cleaner.max.compaction.lag.ms", 1}}, TOPIC(log.max_compaction_lag_ms),
-     .doc = "Greatest age of a record before it is compacted."},
+     .doc = "Maximum time that a record remains ineligible for compaction."},
     {"min.cleanable.dirty.ratio", RW_SCOPE_TOPIC, RW_CONFIG_DOUBLE, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "0.5", RANGE(0, 1), .synonyms = {{"log.cleaner.min.cleanable.ratio", 1}},
@@ -799,68 +809,68 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT,
      .fallback = "2147483639", RANGE(1, 2147483639),
      .synonyms = {{"max.decompressed.message.bytes", 1}},
-     .doc = "Accepted and reported."},
+     .doc = "Accepted and reported, but has no effect."},
     {"leader.replication.throttled.replicas", RW_SCOPE_TOPIC, RW_CONFIG_LIST, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "", .check = check_throttled,
      .expected = "* or PARTITION:BROKER,...",
-     .doc = "The replicas that leader.replication.throttled.rate holds for."},
+     .doc = "The replicas to which leader.replication.throttled.rate applies."},
     {"follower.replication.throttled.replicas", RW_SCOPE_TOPIC, RW_CONFIG_LIST, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "", .check = check_throttled,
      .expected = "* or PARTITION:BROKER,...",
-     .doc = "The replicas that follower.replication.throttled.rate holds for."},
+     .doc = "The replicas to which follower.replication.throttled.rate applies."},
     {"remote.storage.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false", TOPIC(tier.is_enabled),
-     .doc = "Sealed segments are copied to the bucket. retention.ms and retention.bytes then hold "
-            "for disk and bucket together."},
+     .doc = "Enables tiered storage: closed segments are copied to the bucket. retention.ms and "
+            "retention.bytes then apply to disk and bucket together."},
     {"remote.log.copy.disable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false", TOPIC(tier.is_copy_disabled),
-     .doc = "The bucket is still read, but gets nothing new, and no further segment is dropped."},
+     .doc = "Stops uploads and the removal of local copies. The bucket is still read."},
     {"remote.log.delete.on.disable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_STORAGE,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false", TOPIC(tier.deletes_on_disable),
      .doc = "Must be true to switch remote.storage.enable off, which deletes the topic's objects."},
     {"local.retention.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "-2", RANGE(-2, INT64_MAX), TOPIC(tier.local_ms),
      .synonyms = {{"log.local.retention.ms", 1}},
-     .doc = "Segments that the bucket has leave the disk at this age. -2: as retention.ms."},
+     .doc = "Age at which the local copy of an uploaded segment is deleted; -2: use retention.ms."},
     {"local.retention.bytes", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_BYTES,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "-2", RANGE(-2, INT64_MAX), TOPIC(tier.local_bytes),
      .synonyms = {{"log.local.retention.bytes", 1}},
-     .doc = "Segments that the bucket has leave the disk while a partition keeps so many bytes "
-            "there. -2: as retention.bytes."},
+     .doc = "Local size of a partition above which local copies of uploaded segments are deleted; "
+            "-2: use retention.bytes."},
     {"remote.copy.lag.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(-1, INT64_MAX), TOPIC(tier.lag_ms),
      .synonyms = {{"log.remote.copy.lag.ms", 1}},
-     .doc = "A sealed segment is copied when its newest record is so old, or by "
-            "remote.copy.lag.bytes. -1: as local.retention.ms."},
+     .doc = "A closed segment is uploaded when its newest record reaches this age, or when "
+            "remote.copy.lag.bytes is reached; -1: use local.retention.ms."},
     {"remote.copy.lag.bytes", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE,
      .unit = RW_UNIT_BYTES,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "-1", RANGE(-1, INT64_MAX), TOPIC(tier.lag_bytes),
      .synonyms = {{"log.remote.copy.lag.bytes", 1}},
-     .doc = "A sealed segment is copied when so many bytes follow it, or by remote.copy.lag.ms. "
-            "-1: as local.retention.bytes."},
+     .doc = "A closed segment is uploaded when this many bytes follow it, or when "
+            "remote.copy.lag.ms is reached; -1: use local.retention.bytes."},
     {"rollway.cold.source", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "", .check = check_sources,
      .expected = "up to 16 topic ids with commas between them",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Set by rollway cold restore: the ids of the topics whose objects this one begins "
-            "with, oldest first."},
+     .doc = "Set by rollway cold restore: the ids of the earlier topics whose objects hold this "
+            "topic's first records, oldest first."},
     {"rollway.cold.source.starts", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "", .check = check_starts, .expected = "offsets with commas between them",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Set by rollway cold restore: the log start offsets that the old partitions had, in "
-            "their order. -1: the partition had no records; as the last entry, nor had later "
-            "ones."},
+     .doc = "Set by rollway cold restore: the log start offsets of the old partitions, in "
+            "partition order. -1 marks a partition without records; as the last entry, it also "
+            "covers all later partitions."},
     {"rollway.cold.restored.ends", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "", .check = check_ends,
      .expected = "offsets with commas between them, or epoch:N",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Set by a restore that keeps the topic ids: where the partitions ended in the backup, "
-            "as offsets or as the first leader epoch after it. "
-            "One that still ends there takes up the bucket's newer records before any write."},
+     .doc = "Set by a restore that keeps the topic ids: the partitions' end offsets in the "
+            "backup, or the first leader epoch after the backup. A partition that still ends "
+            "there adds the bucket's newer records before it accepts writes."},
     {"rollway.cold.take.over", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "false", TOPIC(tier.takes_over),
@@ -868,11 +878,11 @@ static const struct rw_config_key table[] = {
      .doc = "Retention and deletion also remove the objects of rollway.cold.source."},
     {"rollway.restore.origin", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
-     .doc = "Set by rollway cluster restore: the id that the topic had, and the generation."},
+     .doc = "Set by rollway cluster restore: the original topic id and the backup generation."},
     {"rollway.restore.pending", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
-     .doc = "Set while the topic is being restored: the max.message.bytes that it gets at the "
-            "end, or the word inherited."},
+     .doc = "Set while the topic is being restored: the max.message.bytes to apply when the "
+            "restore finishes, or the word inherited."},
     {"rollway.restore.source", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .needs = RW_RIGHT_ALTER_CLUSTER,
@@ -881,8 +891,8 @@ static const struct rw_config_key table[] = {
     {"rollway.restore.all.topics", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Set while the topic is mirrored with all others of its source, which rollway cluster "
-            "promote then demands too."},
+     .doc = "Set while the topic is mirrored together with all other topics of its source. "
+            "rollway cluster promote then requires all of them to have been copied."},
     {"rollway.restore.exclude", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .needs = RW_RIGHT_ALTER_CLUSTER,
@@ -898,17 +908,18 @@ static const struct rw_config_key table[] = {
             "source has lost."},
     {"rollway.restore.current.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0",
-     .doc = "Set by rollway cluster mirror: a time up to which it has the source's tombstones."},
+     .doc = "Set by rollway cluster mirror: the time up to which the source's tombstones have "
+            "been copied."},
     {"rollway.restore.inherited", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
-     .doc = "Set by rollway log restore: the topic's settings that its old brokers gave it. They "
-            "yield to this broker's, unless that could delete records."},
+     .doc = "Set by rollway log restore: the settings that the topic inherited from its old "
+            "brokers. This broker's values override them, unless that could delete records."},
     {"internal.segment.bytes", RW_SCOPE_TOPIC, RW_CONFIG_INT,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT | RW_CONFIG_UNLISTED, .fallback = "1073741824",
      .doc = "Kafka's key for its own tests; use segment.bytes."},
     {"errors.deadletterqueue.group.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "false",
-     .doc = "Accepted and reported."},
+     .doc = "Accepted and reported, but has no effect."},
 
 #include "config/ignored_keys.inc"
 };

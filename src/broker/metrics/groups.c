@@ -130,8 +130,7 @@ static const struct gauge {
      OF_COMMIT(offset)},
     {EXPORTER("kafka_consumergroup_current_offset_sum", "Sum over the topic."), TOPIC,
      OF_COMMIT(offset)},
-    {EXPORTER("kafka_consumergroup_lag", "Records behind the committed offset."), PARTITION,
-     OF_COMMIT(lag)},
+    {EXPORTER("kafka_consumergroup_lag", "Consumer lag in records."), PARTITION, OF_COMMIT(lag)},
     {EXPORTER("kafka_consumergroup_lag_sum", "Sum over the topic."), TOPIC, OF_COMMIT(lag)},
 };
 

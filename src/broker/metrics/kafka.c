@@ -78,7 +78,8 @@ static const struct gauge per_partition[] = {
     {"kafka_topic_partition_replicas", "Replicas.", replicas},
     {"kafka_topic_partition_under_replicated_partition", "1: not all replicas are in sync.",
      under_replicated},
-    {"kafka_cluster_partition_underreplicated", "The same.", under_replicated},
+    {"kafka_cluster_partition_underreplicated", "1: not all replicas are in sync.",
+     under_replicated},
     {"kafka_cluster_partition_underminisr", "1: fewer in sync than min.insync.replicas.",
      under_min_in_sync},
     {"kafka_cluster_partition_atminisr", "1: as many in sync as min.insync.replicas.",
@@ -190,14 +191,14 @@ static void render_beans(struct rw_metrics_text *t, const struct rw_metrics *m)
             rw_hist_count(&m->latency[RW_API_PRODUCE]));
     counter(t, TOPICS "totalfetchrequests", "Fetch requests.",
             rw_hist_count(&m->latency[RW_API_FETCH]));
-    counter(t, TOPICS "failedproducerequests", "Errors in answers to Produce.",
+    counter(t, TOPICS "failedproducerequests", "Errors in Produce responses.",
             errors_of(m, RW_API_PRODUCE));
-    counter(t, TOPICS "failedfetchrequests", "Errors in answers to Fetch.",
+    counter(t, TOPICS "failedfetchrequests", "Errors in Fetch responses.",
             errors_of(m, RW_API_FETCH));
 #undef TOPICS
-    counter(t, "kafka_server_replicamanager_isrshrinks", "Times a replica left an in-sync set.",
+    counter(t, "kafka_server_replicamanager_isrshrinks", "Times a replica left an ISR.",
             (uint64_t)m->words[RW_METRIC_ISR_SHRINKS]);
-    counter(t, "kafka_server_replicamanager_isrexpands", "Times a replica joined an in-sync set.",
+    counter(t, "kafka_server_replicamanager_isrexpands", "Times a replica joined an ISR.",
             (uint64_t)m->words[RW_METRIC_ISR_EXPANDS]);
     gauge(t, "kafka_server_replicamanager_partitioncount", "Replicas on this broker.",
           m->words[RW_METRIC_PARTITIONS]);
@@ -230,6 +231,6 @@ void rw_metrics_render_kafka(struct rw_metrics_text *t, const struct rw_metrics 
     render_beans(t, m);
     if (m->rows_dropped)
         gauge(t, "rollway_kafka_metrics_dropped",
-              "Partitions and committed offsets that this answer leaves out.",
+              "Partitions and committed offsets omitted from this response.",
               (int64_t)m->rows_dropped);
 }

@@ -10,14 +10,16 @@
 #define DETAIL       "Only with `?detail=partition`."
 
 #define SHARE_OF(share)                                                                            \
-    "rollway_memory_share_bytes", RW_GAUGE, RW_ABOUT_NODE, "A share of the memory budget.",        \
+    "rollway_memory_share_bytes", RW_GAUGE, RW_ABOUT_NODE,                                         \
+        "Size of one share of the memory budget.",                                                 \
         .label = "share=\"" share "\"",                                                            \
         .more = "See [the memory budget](../operations/limits.md#the-memory-budget)."
 #define USED_BY(share)                                                                             \
-    "rollway_memory_used_bytes", RW_GAUGE, RW_ABOUT_NODE, "What is in use of that share.",         \
+    "rollway_memory_used_bytes", RW_GAUGE, RW_ABOUT_NODE,                                          \
+        "Memory in use in one share of the memory budget.",                                        \
         .label = "share=\"" share "\"",                                                            \
-        .more = "`http` counts bodies without gRPC, `indexing` the terms, about half of what "     \
-                "it takes, and `cold_uploads` the objects that are packed."
+        .more = "`http` counts bodies except gRPC's. `indexing` counts the terms, about half of "  \
+                "the indexer's memory. `cold_uploads` counts objects being packed."
 
 /* clang-format off */
 const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
@@ -27,8 +29,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .label = KAFKA},
     [RW_METRIC_CONNECTIONS_LIMIT] = {
         "rollway_rpc_connections_limit", RW_GAUGE, RW_ABOUT_NODE,
-        "Most connections that are accepted: max.connections, or what the file descriptors "
-        "allow.",
+        "Connection limit: max.connections, or what the file descriptor limit allows.",
         .label = KAFKA},
     [RW_METRIC_CONNECTIONS_TOTAL] = {
         "rollway_rpc_connections", RW_COUNTER, RW_ABOUT_NODE,
@@ -36,7 +37,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .label = KAFKA},
     [RW_METRIC_CONNECTIONS_REJECTED] = {
         "rollway_rpc_connections_rejected", RW_COUNTER, RW_ABOUT_NODE,
-        "Connections refused because of max.connections.per.ip.",
+        "Connections rejected because of max.connections.per.ip.",
         .label = KAFKA},
     [RW_METRIC_BAD_FRAMES] = {
         "rollway_rpc_bad_requests", RW_COUNTER, RW_ABOUT_NODE,
@@ -44,12 +45,11 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .label = KAFKA},
     [RW_METRIC_CERTIFICATE_END] = {
         "rollway_certificate_end_timestamp_seconds", RW_GAUGE, RW_ABOUT_SECURITY,
-        "When the first of the certificates in use, their chains and the trusted authorities "
-        "expires; 0 without TLS.",
+        "Earliest expiry of the certificates in use, their chains and trusted CAs; 0 without TLS.",
         .label = KAFKA},
     [RW_METRIC_LOGINS_FAILED] = {
         "rollway_logins_failed", RW_COUNTER, RW_ABOUT_SECURITY,
-        "TLS handshakes and logins that failed, and requests without a login.",
+        "Failed TLS handshakes, failed authentications, and unauthenticated requests.",
         .label = KAFKA},
     [RW_METRIC_ACCESS_DENIED] = {
         "rollway_access_denied", RW_COUNTER, RW_ABOUT_SECURITY,
@@ -57,11 +57,11 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .label = KAFKA},
     [RW_METRIC_THROTTLED] = {
         "rollway_quota_pauses", RW_COUNTER, RW_ABOUT_SECURITY,
-        "Times that a quota made a client pause.",
+        "Times that a quota throttled a client.",
         .label = KAFKA},
     [RW_METRIC_IDLE_CLOSED] = {
         "rollway_rpc_idle_closed", RW_COUNTER, RW_ABOUT_NODE,
-        "Connections closed because nothing happened for too long.",
+        "Connections closed by the idle timeout.",
         .label = KAFKA},
     [RW_METRIC_BYTES_IN] = {
         "rollway_rpc_received_bytes", RW_COUNTER, RW_ABOUT_NODE,
@@ -73,7 +73,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .label = KAFKA},
     [RW_METRIC_REQUESTS_IN_FLIGHT] = {
         "rollway_kafka_requests_in_flight", RW_GAUGE, RW_ABOUT_NODE,
-        "Requests received and not answered yet."},
+        "Requests that are awaiting a response."},
     [RW_METRIC_REQUEST_MEMORY] = {
         "rollway_kafka_request_memory_bytes", RW_GAUGE, RW_ABOUT_NODE,
         "Memory that holds requests."},
@@ -82,16 +82,16 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Unused request memory that is kept for reuse."},
     [RW_METRIC_REQUEST_MEMORY_LIMIT] = {
         "rollway_kafka_request_memory_limit_bytes", RW_GAUGE, RW_ABOUT_NODE,
-        "Most memory that requests may take."},
+        "Memory limit for requests."},
     [RW_METRIC_SEARCH_MEMORY_WAITS] = {
         "rollway_search_memory_waits", RW_COUNTER, RW_ABOUT_LOGS,
-        "Times a search gave its memory back to wait for more."},
+        "Times a search released its memory to wait for a larger allocation."},
     [RW_METRIC_SEARCH_MEMORY_REFUSALS] = {
         "rollway_search_memory_refusals", RW_COUNTER, RW_ABOUT_LOGS,
-        "Searches that were refused or ended for lack of memory."},
+        "Searches that were rejected or aborted for lack of memory."},
     [RW_METRIC_MEMORY_BUDGET] = {
         "rollway_memory_budget_bytes", RW_GAUGE, RW_ABOUT_NODE,
-        "rollway.memory.bytes, or what the machine or a control group grants."},
+        "rollway.memory.bytes, or else the machine's memory or the cgroup limit."},
     [RW_METRIC_SHARE_OF_REQUESTS] = {SHARE_OF("requests")},
     [RW_METRIC_SHARE_OF_HTTP] = {SHARE_OF("http")},
     [RW_METRIC_SHARE_OF_LOG_POOL] = {SHARE_OF("log_pool")},
@@ -120,7 +120,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Ranges read from disk before they were sent to a consumer."},
     [RW_METRIC_FLUSHES] = {
         "rollway_storage_flushes", RW_COUNTER, RW_ABOUT_STORAGE,
-        "Group commits."},
+        "Group commits: disk syncs shared by waiting appends."},
     [RW_METRIC_FLUSH_ERRORS] = {
         "rollway_storage_flush_errors", RW_COUNTER, RW_ABOUT_STORAGE,
         "Group commits that failed."},
@@ -144,10 +144,10 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Transactions aborted, for any reason."},
     [RW_METRIC_TXN_TIMED_OUT] = {
         "rollway_txn_timed_out", RW_COUNTER, RW_ABOUT_RECORDS,
-        "Transactions aborted by their time-out."},
+        "Transactions aborted by their timeout."},
     [RW_METRIC_TXN_MARKER_RETRIES] = {
         "rollway_txn_marker_retries", RW_COUNTER, RW_ABOUT_RECORDS,
-        "Markers that could not be written and are sent again."},
+        "Retries of transaction markers that could not be written."},
     [RW_METRIC_TXN_LATE_PARTITIONS] = {
         "rollway_txn_late_partitions", RW_GAUGE, RW_ABOUT_RECORDS,
         "Partitions whose oldest open transaction has been idle for 5 minutes beyond "
@@ -157,10 +157,10 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Partitions led here that have too few replicas in sync."},
     [RW_METRIC_ISR_SHRINKS] = {
         "rollway_replica_isr_shrinks", RW_COUNTER, RW_ABOUT_CLUSTER,
-        "Times a replica left the in-sync set of a partition led here."},
+        "Times a replica left the ISR of a partition that this broker leads."},
     [RW_METRIC_ISR_EXPANDS] = {
         "rollway_replica_isr_expands", RW_COUNTER, RW_ABOUT_CLUSTER,
-        "Times a replica joined the in-sync set of a partition led here."},
+        "Times a replica joined the ISR of a partition that this broker leads."},
     [RW_METRIC_LEADER_CHANGES] = {
         "rollway_replica_elections_won", RW_COUNTER, RW_ABOUT_CLUSTER,
         "Times a replica on this broker became the leader of its partition."},
@@ -175,37 +175,37 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Bytes that followers here copied from their leaders."},
     [RW_METRIC_DAMAGED_BATCHES] = {
         "rollway_storage_damaged_batches", RW_COUNTER, RW_ABOUT_RECOVERY,
-        "Damaged batches that were found."},
+        "Corrupt batches detected."},
     [RW_METRIC_REPAIRED_BATCHES] = {
         "rollway_storage_repaired_batches", RW_COUNTER, RW_ABOUT_RECOVERY,
-        "Damaged batches that were replaced from another replica."},
+        "Corrupt batches that were replaced from another replica."},
     [RW_METRIC_SCRUBBED_BYTES] = {
         "rollway_storage_scrubbed_bytes", RW_COUNTER, RW_ABOUT_RECOVERY,
-        "Bytes that the scrubber has read to find damage."},
+        "Bytes that the scrubber has checked for corruption."},
     [RW_METRIC_INGEST_RECORDS] = {
         "rollway_ingest_records", RW_COUNTER, RW_ABOUT_LOGS,
         "Records stored from HTTP and syslog."},
     [RW_METRIC_INGEST_REJECTED] = {
         "rollway_ingest_rejected_records", RW_COUNTER, RW_ABOUT_LOGS,
-        "Entries left out of requests that were stored, and syslog messages that were refused."},
+        "Entries dropped from otherwise accepted requests, and rejected syslog messages."},
     [RW_METRIC_INGEST_FAILURES] = {
         "rollway_ingest_failures", RW_COUNTER, RW_ABOUT_LOGS,
-        "Requests that were malformed or could not be written."},
+        "Ingestion requests that were malformed or could not be written."},
     [RW_METRIC_INGEST_UNTIMED] = {
         "rollway_ingest_untimed_records", RW_COUNTER, RW_ABOUT_LOGS,
-        "Records from HTTP that got the time of arrival."},
+        "Records from HTTP that were timestamped with their arrival time."},
     [RW_METRIC_RPC_CALLS] = {
         "rollway_rpc_calls", RW_COUNTER, RW_ABOUT_RECORDS,
         "Calls of the gRPC services, including those made as JSON."},
     [RW_METRIC_RPC_FAILURES] = {
         "rollway_rpc_failures", RW_COUNTER, RW_ABOUT_RECORDS,
-        "Calls that failed, without those that their clients canceled."},
+        "Failed gRPC and JSON calls, excluding those canceled by the client."},
     [RW_METRIC_RPC_MEMORY] = {
         "rollway_rpc_memory_bytes", RW_GAUGE, RW_ABOUT_NODE,
         "Memory that gRPC and JSON calls hold."},
     [RW_METRIC_RPC_OPEN] = {
         "rollway_rpc_open_calls", RW_GAUGE, RW_ABOUT_RECORDS,
-        "Calls and streams under way."},
+        "gRPC and JSON calls and streams in progress."},
     [RW_METRIC_RECORDS_IN] = {
         "rollway_kafka_records_produced", RW_COUNTER, RW_ABOUT_RECORDS,
         "Records appended by producers."},
@@ -250,7 +250,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Bytes that this node has deleted before their retention ended, to make room."},
     [RW_METRIC_DISK_ALERT] = {
         "rollway_storage_disk_free_space_alert", RW_GAUGE, RW_ABOUT_STORAGE,
-        "0: enough free space, 1: low, 2: writes are refused."},
+        "0: enough free space, 1: low, 2: writes are rejected."},
     [RW_METRIC_FETCH_READS] = {
         "rollway_kafka_fetch_reads", RW_COUNTER, RW_ABOUT_RECORDS,
         "Reads of a partition's log by fetches."},
@@ -259,7 +259,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Requests that wait for data or replicas."},
     [RW_METRIC_SEARCHES] = {
         "rollway_search_running", RW_GAUGE, RW_ABOUT_LOGS,
-        "Searches that run, follow or wait."},
+        "Searches that are running, following new records or waiting."},
     [RW_METRIC_SEARCHES_TOTAL] = {
         "rollway_search_queries", RW_COUNTER, RW_ABOUT_LOGS,
         "Searches that have ended."},
@@ -268,7 +268,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Decompressed bytes that finished searches have read."},
     [RW_METRIC_SEARCH_INDEX_LAG] = {
         "rollway_search_index_lag_bytes", RW_GAUGE, RW_ABOUT_LOGS,
-        "Stored bytes of logs that wait for their index."},
+        "Stored bytes that have not yet been indexed for search."},
     [RW_METRIC_SEARCH_INDEX_BYTES] = {
         "rollway_search_index_bytes", RW_GAUGE, RW_ABOUT_LOGS,
         "Size of the search index files of the logs used since the start."},
@@ -277,25 +277,25 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Memory in the search cache."},
     [RW_METRIC_SEARCH_CACHE_HITS] = {
         "rollway_search_cache_hits", RW_COUNTER, RW_ABOUT_LOGS,
-        "Look-ups that the search cache answered."},
+        "Search cache hits."},
     [RW_METRIC_SEARCH_CACHE_MISSES] = {
         "rollway_search_cache_misses", RW_COUNTER, RW_ABOUT_LOGS,
-        "Look-ups that the search cache missed."},
+        "Search cache misses."},
     [RW_METRIC_ALERT_RULES] = {
         "rollway_alert_rules", RW_GAUGE, RW_ABOUT_LOGS,
         "Alert rules that this broker evaluates."},
     [RW_METRIC_ALERT_RULES_FAILING] = {
         "rollway_alert_rules_failing", RW_GAUGE, RW_ABOUT_LOGS,
-        "Those whose last evaluation failed, or that are far behind."},
+        "Alert rules whose last evaluation failed, or that are far behind."},
     [RW_METRIC_ALERTS_FIRING] = {
         "rollway_alerts_firing", RW_GAUGE, RW_ABOUT_LOGS,
-        "Their alerts that fire."},
+        "Firing alerts of the rules that this broker evaluates."},
     [RW_METRIC_ALERT_EVALUATIONS] = {
         "rollway_alert_evaluations", RW_COUNTER, RW_ABOUT_LOGS,
         "Evaluations of alert rules."},
     [RW_METRIC_ALERT_EVALUATIONS_FAILED] = {
         "rollway_alert_failed_evaluations", RW_COUNTER, RW_ABOUT_LOGS,
-        "Those that failed."},
+        "Failed evaluations of alert rules."},
     [RW_METRIC_ALERT_GAPS] = {
         "rollway_alert_gaps", RW_COUNTER, RW_ABOUT_LOGS,
         "Times that a rule was too far behind to catch up with all lines."},
@@ -304,25 +304,25 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Posts to Alertmanagers and webhooks."},
     [RW_METRIC_ALERT_NOTICES_FAILED] = {
         "rollway_alert_failed_posts", RW_COUNTER, RW_ABOUT_LOGS,
-        "Those that failed."},
+        "Failed posts to Alertmanagers and webhooks."},
     [RW_METRIC_SCHEMA_SUBJECTS] = {
         "rollway_schema_subjects", RW_GAUGE, RW_ABOUT_SCHEMAS,
         "Subjects in this broker's copy of the schema registry."},
     [RW_METRIC_SCHEMA_VERSIONS] = {
         "rollway_schema_versions", RW_GAUGE, RW_ABOUT_SCHEMAS,
-        "Their versions, with those that are soft-deleted."},
+        "Schema versions, including soft-deleted ones."},
     [RW_METRIC_SCHEMA_RECORDS_SKIPPED] = {
         "rollway_schema_skipped_records", RW_GAUGE, RW_ABOUT_SCHEMAS,
-        "Records of _schemas that this broker has not understood."},
+        "Records of _schemas that this broker could not interpret."},
     [RW_METRIC_SCHEMA_WRITES_REFUSED] = {
         "rollway_schema_refused_writes", RW_COUNTER, RW_ABOUT_SCHEMAS,
-        "Batches and requests that were refused because a record lacks the topic's schema."},
+        "Batches and requests that were rejected by schema validation."},
     [RW_METRIC_SCHEMA_REQUESTS] = {
         "rollway_schema_requests", RW_COUNTER, RW_ABOUT_SCHEMAS,
         "Requests to the schema registry."},
     [RW_METRIC_SCHEMA_REQUESTS_FAILED] = {
         "rollway_schema_failed_requests", RW_COUNTER, RW_ABOUT_SCHEMAS,
-        "Those that got a status from 500 up."},
+        "Schema registry requests that failed with a 5xx status."},
     [RW_METRIC_SCHEMA_CHANGES] = {
         "rollway_schema_changes", RW_COUNTER, RW_ABOUT_SCHEMAS,
         "Changes that this broker has stored as the registry's writer."},
@@ -331,22 +331,22 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Bytes of segments that were copied to the bucket and read back."},
     [RW_METRIC_COLD_LAG_BYTES] = {
         "rollway_cold_lag_bytes", RW_GAUGE, RW_ABOUT_STORAGE,
-        "Bytes of the tiered partitions led here that the bucket does not have yet."},
+        "Bytes not yet uploaded, in the tiered partitions that this broker leads."},
     [RW_METRIC_COLD_LAG_AGE] = {
         "rollway_cold_lag_seconds", RW_GAUGE, RW_ABOUT_STORAGE,
-        "The longest time that a segment has been due for the bucket."},
+        "Longest time that a segment has been due for upload."},
     [RW_METRIC_COLD_BYTES] = {
         "rollway_cold_bytes", RW_GAUGE, RW_ABOUT_STORAGE,
         "Size of the objects of the partitions led here."},
     [RW_METRIC_COLD_OBJECTS] = {
         "rollway_cold_objects", RW_GAUGE, RW_ABOUT_STORAGE,
-        "Number of those objects."},
+        "Number of objects of the partitions that this broker leads."},
     [RW_METRIC_COLD_PURGES] = {
         "rollway_cold_deleted_topics", RW_GAUGE, RW_ABOUT_STORAGE,
         "Deleted topics whose objects this broker is still removing."},
     [RW_METRIC_COLD_PUTS] = {
         "rollway_cold_put_requests", RW_COUNTER, RW_ABOUT_STORAGE,
-        "PUT requests to the bucket, with those that failed."},
+        "PUT requests to the bucket, including failed ones."},
     [RW_METRIC_COLD_GETS] = {
         "rollway_cold_get_requests", RW_COUNTER, RW_ABOUT_STORAGE,
         "GET requests to the bucket."},
@@ -358,7 +358,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "DELETE requests to the bucket."},
     [RW_METRIC_COLD_FAILED_REQUESTS] = {
         "rollway_cold_failed_requests", RW_COUNTER, RW_ABOUT_STORAGE,
-        "Requests to the bucket that failed; most are made again."},
+        "Failed requests to the bucket; most are retried."},
     [RW_METRIC_COLD_UPLOADED_BYTES] = {
         "rollway_cold_uploaded_bytes", RW_COUNTER, RW_ABOUT_STORAGE,
         "Bytes of objects that were put into the bucket."},
@@ -367,10 +367,10 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Bytes of objects that were read from the bucket."},
     [RW_METRIC_COLD_READ_ERRORS] = {
         "rollway_cold_read_errors", RW_COUNTER, RW_ABOUT_STORAGE,
-        "Loads of cold records that failed or were damaged; their readers wait."},
+        "Reads from tiered storage that failed or returned corrupt data; the consumers wait."},
     [RW_METRIC_COLD_CACHE_BYTES] = {
         "rollway_cold_cache_bytes", RW_GAUGE, RW_ABOUT_STORAGE,
-        "Disk space that the cache of cold records takes."},
+        "Disk space used by the tiered storage cache."},
     [RW_METRIC_CLUSTER_BROKERS] = {
         "rollway_cluster_brokers", RW_GAUGE, RW_ABOUT_CLUSTER,
         "Brokers of the cluster that are not fenced."},
@@ -382,13 +382,13 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Partitions led here."},
     [RW_METRIC_UNDER_MIN_ISR] = {
         "rollway_replica_under_min_isr_partitions", RW_GAUGE, RW_ABOUT_CLUSTER,
-        "Partitions led here with fewer in sync than min.insync.replicas."},
+        "Partitions that this broker leads whose ISR is below min.insync.replicas."},
     [RW_METRIC_FOLLOWER_LAG] = {
         "rollway_replica_follower_lag_max", RW_GAUGE, RW_ABOUT_CLUSTER,
-        "Offsets that the slowest follower of a partition led here lacks."},
+        "Largest follower lag, in offsets, among the partitions that this broker leads."},
     [RW_METRIC_METADATA_AGE] = {
         "rollway_cluster_metadata_age_seconds", RW_GAUGE, RW_ABOUT_CLUSTER,
-        "Time since the controller last answered; 0 on a single node."},
+        "Time since the controller last responded; 0 on a single node."},
     [RW_METRIC_IS_CONTROLLER] = {
         "rollway_cluster_is_controller", RW_GAUGE, RW_ABOUT_CLUSTER,
         "1: this node is the active controller."},
@@ -411,13 +411,12 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .labels = "rollway_version"},
     [RW_SCRAPED_TROUBLES] = {
         "rollway_node_troubles", RW_GAUGE, RW_ABOUT_MONITORING,
-        "What is wrong with this node: how many partitions, brokers or shards each cause "
-        "concerns.",
+        "Faults of this node: the number of partitions, brokers or shards affected by each cause.",
         .labels = "rollway_cause",
         .more = "[Monitoring](../operations/monitoring.md#faults) has the causes."},
     [RW_SCRAPED_DISK_TOTAL] = {
         "rollway_storage_disk_total_bytes", RW_GAUGE, RW_ABOUT_STORAGE,
-        "Size of the file system with the data, without what is kept for root.",
+        "Size of the data file system, excluding space reserved for root.",
         .more = "1 - free / total is what `df` shows."},
     [RW_SCRAPED_DISK_FREE] = {
         "rollway_storage_disk_free_bytes", RW_GAUGE, RW_ABOUT_STORAGE,
@@ -427,11 +426,11 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Resident memory of the process."},
     [RW_SCRAPED_REQUEST_LATENCY] = {
         "rollway_kafka_request_latency_seconds", RW_HISTOGRAM, RW_ABOUT_RECORDS,
-        "From the arrival of a request to the departure of its answer.",
+        "Time from receiving a request to sending its response.",
         .labels = "rollway_request (produce, consume, metadata, ...), le"},
     [RW_SCRAPED_REQUEST_ERRORS] = {
         "rollway_kafka_request_errors", RW_COUNTER, RW_ABOUT_RECORDS,
-        "Error codes in answers.",
+        "Error codes in responses.",
         .labels = "rollway_request, rollway_error"},
     [RW_SCRAPED_FLUSH_LATENCY] = {
         "rollway_storage_flush_latency_seconds", RW_HISTOGRAM, RW_ABOUT_STORAGE,
@@ -463,7 +462,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .labels = "rollway_group"},
     [RW_SCRAPED_GROUP_LAG] = {
         "rollway_kafka_consumer_group_lag_records", RW_GAUGE, RW_ABOUT_GROUPS,
-        "Records behind the committed offsets.",
+        "Total lag of the group, in records.",
         .labels = "rollway_group",
         .more = "This is Redpanda's `lag_sum`."},
     [RW_SCRAPED_GROUP_LAG_MAX] = {
@@ -490,10 +489,10 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Open file descriptors."},
     [RW_SCRAPED_PROCESS_FILES_MAX] = {
         "process_max_fds", RW_GAUGE, RW_ABOUT_NODE,
-        "Most file descriptors that may be open."},
+        "Limit on open file descriptors."},
     [RW_SCRAPED_PROCESS_CPU] = {
         "process_cpu_seconds", RW_COUNTER, RW_ABOUT_NODE,
-        "Processor time taken."},
+        "CPU time used."},
     [RW_SCRAPED_PROCESS_START] = {
         "process_start_time_seconds", RW_GAUGE, RW_ABOUT_NODE,
         "When the process started, in Unix time."},
@@ -534,7 +533,7 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         .more = DETAIL},
     [RW_SCRAPED_COMMIT_LAG] = {
         "rollway_kafka_consumer_group_lag", RW_GAUGE, RW_ABOUT_GROUPS,
-        "Records behind the committed offset.",
+        "Lag of the group in the partition, in records.",
         .labels = OF_COMMIT,
         .more = DETAIL},
     [RW_SCRAPED_COMMIT_LAG_SECONDS] = {

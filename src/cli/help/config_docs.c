@@ -131,7 +131,8 @@ static void default_cell(struct rw_buf *out, const struct rw_config_key *k)
 
 static void markdown_heading(struct rw_buf *out, const char *title)
 {
-    rw_buf_printf(out, "\n### %s\n\n| key | kind | default | what |\n|---|---|---|---|\n", title);
+    rw_buf_printf(out, "\n### %s\n\n| key | type | default | description |\n|---|---|---|---|\n",
+                  title);
 }
 
 static void markdown_row(struct rw_buf *out, const struct rw_config_key *k)
@@ -170,7 +171,8 @@ void rw_config_markdown(struct rw_buf *out)
         out,
         "# Configuration keys\n\n"
         "This page is generated from the broker's table of keys by `rollway __config markdown`.\n"
-        "[Settings](../operations/settings.md) says where values come from, and which wins. Times "
+        "[Settings](../operations/settings.md) explains the sources of values and their "
+        "precedence. Times "
         "are written\n"
         "`500ms`, `30s`, `7d`, `1h30m` or in milliseconds, sizes `64KiB`, `1GiB` or in bytes.\n\n"
         "## Keys of the broker\n\n"
@@ -195,7 +197,7 @@ void rw_config_markdown(struct rw_buf *out)
              "notice says that they do nothing.\n"
              "The same holds for the keys of common plugins, and for settings of one listener "
              "(`listener.name.NAME.KEY`) that are\n"
-             "not about TLS or SASL. The broker refuses to start with one that is meant to\n"
+             "not about TLS or SASL. The broker fails to start with one that is meant to\n"
              "[restrict access](../operations/settings.md#keys-that-restrict-access).\n\n");
     names_without_effect(out, "`");
 }
@@ -244,7 +246,7 @@ void rw_config_man(struct rw_buf *out)
         "rollway-config(5)\n\n# NAME\n\nrollway-config - configuration keys of the broker and of "
         "topics\n\n# SYNTAX\n\nA file of *rollway server \\-\\-config* has the syntax of Java's "
         "properties: KEY=VALUE, *#* begins a comment, a backslash at the end of a line continues "
-        "it. Environment variables (ROLLWAY\\_NODE\\_ID is node.id) and *\\-\\-set* win over the "
+        "it. Environment variables (ROLLWAY\\_NODE\\_ID is node.id) and *\\-\\-set* override the "
         "file. Times are written 500ms, 30s, 7d, 1h30m or in milliseconds, sizes 64KiB, 1GiB or "
         "in bytes. A misspelt key is a warning; with *\\-\\-strict* and *\\-\\-check-config* an "
         "error.\n\n# KEYS OF THE BROKER\n\nThose marked Live can be changed while brokers run: "

@@ -31,7 +31,7 @@ void rw_metrics_markdown(struct rw_buf *out)
                 continue;
             if (out->n == start)
                 rw_buf_printf(
-                    out, "\n### %s\n\n| name | type | labels | what it is |\n|---|---|---|---|\n",
+                    out, "\n### %s\n\n| name | type | labels | description |\n|---|---|---|---|\n",
                     rw_manual_subject_title(subject));
             markdown_row(out, row);
         }
