@@ -1,21 +1,21 @@
-"""The rows of docs/operations/data-loss.md, each by its first cell without markup. A Row is one by
-which the ledger excuses a record. For every other row, SHOWN names a test by its file and by words
-in it. rules.py holds the page to both."""
+"""The rows of the data loss tables in docs/operations/durability.md, each by its first cell without
+markup. A Row is one by which the ledger excuses a record. For every other row, SHOWN names a test
+by its file and by words in it. rules.py holds the page to both."""
 
 import enum
 
 
 class Row(enum.Enum):
-    DAMAGED = "Stored bytes are damaged."
-    ALL_DISKS = "All disks are gone."
+    DAMAGED = "Stored data is corrupted."
+    ALL_DISKS = "All disks are lost."
     DELETED = "A topic is deleted by mistake."
     RETENTION = "retention.ms (7 days by default), retention.bytes"
     NAMED = "rollway topic delete, topic trim, log truncate"
-    LOST_SPOOL = "a program whose spool is put back to a snapshot"
-    HTTP_REPEAT = "A shipper repeats an HTTP request."
-    IN_DOUBT = "A topic is lost and restored while a sender waits for an answer."
-    TIERED_OUTPUT = "A job's output comes back from the bucket, and its position from a backup."
-    COPIED_STATE = "A sender's state is cloned, or put back to a snapshot."
+    LOST_SPOOL = "a program whose spool is rolled back to a snapshot"
+    HTTP_REPEAT = "A shipper retries an HTTP request."
+    IN_DOUBT = "A topic is lost and restored while a sender waits for an acknowledgement."
+    TIERED_OUTPUT = "A job's output is restored from tiered storage, and its offsets from a backup."
+    COPIED_STATE = "A sender's state is cloned, or rolled back to a snapshot."
 
 
 UNSAFE = "cluster/failover.py", "unsafe settings lose, double and take back records"
@@ -24,13 +24,13 @@ WAITING = "together/rules.py", "a kill loses the lines of syslog and of the audi
 SURVIVOR = "cluster/metadata_damage.py", "a partition has moved since the survivor left"
 SHOWN = {
     "The process crashes or is killed.": ("cluster/failover.py", "all nodes are killed at once"),
-    "The power fails, also on all nodes at once.": ("cluster/chaos.py", "def power_cut"),
+    "The power fails, even on all nodes at once.": ("cluster/chaos.py", "def power_cut"),
     "The disk is full, or fails a write or sync.": ("faults/run.py", "full-disk"),
     "The network is partitioned.":
         ("cluster/failover.py", "a leader that is cut off acknowledges nothing"),
-    "One disk, machine or zone is gone for good.":
+    "One disk, machine or zone is permanently lost.":
         ("cluster/replicas.py", "a broker with a new disk leads nothing"),
-    "Two are gone for good.": SURVIVOR,
+    "Two of them are permanently lost.": SURVIVOR,
     "rollway.pressure.retention.ms":
         ("cluster/early_deletion.py", "the oldest segments of marked topics go"),
     "cleanup.policy=compact": ("broker/compaction.py", "the latest value of each key stays"),
@@ -46,14 +46,14 @@ SHOWN = {
     "rollway cluster elect --unclean":
         ("cluster/recovery.py", "an unclean election takes the best replica"),
     "rollway cluster quorum recover": SURVIVOR,
+    "rollway cluster promote": ("broker/mirror.py", "promote says what may be missing"),
+    "rollway backup prune, cluster backup with a --keep option":
+        ("broker/generations.py", "the rule removes only what no generation needs"),
     "switching remote.storage.enable off":
         ("broker/tiering.py", "switching off deletes the cold records"),
-    "going back to an older release by a backup":
+    "downgrading by restoring a backup":
         ("compat/check.py", "backup: restored, and a broker over it"),
-    "has no key, and its retry succeeds": REUSED,
-    "has a key, and its retry succeeds":
-        ("broker/produce.py", "idempotence: duplicates of the last five batches"),
-    "has a key, and send() runs out of retries": REUSED,
+    "KafkaJS's idempotent: true": REUSED,
     "syslog": WAITING,
     "rollway collect": ("together/rules.py", "a file that is deleted while no collector runs"),
     "the logging library": ("unit/logger/test_engine.c", "the_oldest_is_dropped"),

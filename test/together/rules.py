@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The ledger's verdicts, and the rows of data-loss.md that no other test shows."""
+"""The ledger's verdicts, and the rows of durability.md that no other test shows."""
 
 import os
 import re
@@ -13,9 +13,10 @@ from ledger import Backup, Entry, Ledger, Span, Stored
 from rows import SHOWN, Row
 
 
-@scenario("each row of data-loss.md is one that the ledger uses or a named test shows")
+@scenario("each data loss row of durability.md is one that the ledger uses or a named test shows")
 def _():
-    page = Path(TOP, "docs/operations/data-loss.md").read_text()
+    page = Path(TOP, "docs/operations/durability.md").read_text()
+    page = page[page.index("## Data loss by failure"):]
     cells = re.findall(r"(?m)^\| (.*?) \|.*\n(?!\|-)", page)
     rows = {re.sub(r"\]\(.*?\)|[\[`*]", "", cell) for cell in cells}
     same(set(), rows ^ {*SHOWN, *(row.value for row in Row)}, "only in the page or in rows.py")
