@@ -1,4 +1,4 @@
-"""Each route's statuses, judged by what its shippers do with them (docs/logs/shippers.md)."""
+"""Each route's statuses, judged by what its shippers do with them (docs/logs/ingestion.md)."""
 
 import json
 import select

@@ -50,7 +50,7 @@ class Application:
 
 def recipe(first_words, node):
     """The block of the manual that begins so."""
-    blocks = re.findall(r"```\w+\n(.*?)```", text_of(TOP + "/docs/logs/shippers.md"), re.S)
+    blocks = re.findall(r"```\w+\n(.*?)```", text_of(TOP + "/docs/logs/ingestion.md"), re.S)
     [text] = [block for block in blocks if block.startswith(first_words)]
     values = {"HOST": "localhost", "9644": node.http, "USER": USER, "PASSWORD": PASSWORD,
               "BASE64": BASIC, "/etc/rollway/ca.crt": security.authority().crt,
