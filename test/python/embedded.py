@@ -257,7 +257,9 @@ def output_of_c(code: str) -> str:
 
 @scenario("the examples of the guide print what it shows")
 def guide() -> None:
-    page = Path(TOP, "docs/embedded/guide.md").read_text(encoding="utf-8")
+    # The C example reads the log that the Python examples create.
+    names = "docs/embedded/python.md", "docs/embedded/guide.md"
+    page = "".join(Path(TOP, name).read_text(encoding="utf-8") for name in names)
     examples = re.findall(r"```(python|c)\n(.*?)```\n```text\n(.*?)```", page, re.S)
     same(page.count("```"), 4 * len(examples))
     for language, code, shown in examples:
