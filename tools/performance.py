@@ -191,6 +191,8 @@ HEADLINES = (
     ("failover", "SIGKILL of a leader: pause of librdkafka",
      "librdkafka's median pause when the leader of its partition is killed "
      "(both with a session of 4.5 s, half of Kafka's default)"),
+    ("failover", "a leader falls silent: pause",
+     "median pause when the leader's machine stops responding (same session timeout)"),
     ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
     ("search", "newest 100 with a word", "search: the newest 100 lines with a word"),

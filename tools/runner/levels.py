@@ -19,7 +19,7 @@ RELEASE_SCENARIOS = {
     "from-kafka": "cluster/from_kafka.py ROLLWAY",
     "kafka-quorum": "cluster/kafka_quorum.py ROLLWAY",
     "migration": "cluster/migration.py ROLLWAY",
-    "migration, as printed": "manual/run.py ROLLWAY docs/operations/migration.md",
+    "migration, as printed": "manual/run.py ROLLWAY docs/start/migration.md#live-migration",
     "moving-in": "cluster/moving_in.py ROLLWAY",
     "moving-streams": "cluster/moving_streams.py ROLLWAY",
     "together, new seeds": "together/run.py ROLLWAY --minutes 30",

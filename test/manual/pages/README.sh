@@ -4,7 +4,7 @@ start script/server
 server=$!
 shows '\bready\b'
 run 'kcat -b localhost:9092 -C'
-# "Stop the broker any way you like": this is the rudest one.
+# The page says that acknowledged records survive kill -9.
 stop KILL "$server"
 background ./script/server >/var/log/broker.log 2>&1
 eventually curl -sf localhost:9644/readyz

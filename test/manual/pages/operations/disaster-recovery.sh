@@ -11,15 +11,8 @@ seq 3 | rollway -b k1:9092 produce orders
 rollway -b k1:9092 consume orders -g billing -o start -e
 echo 'an unread order' | rollway -b k1:9092 produce orders
 
-run --dry
-start 'cluster mirror'
-mirror=$!
-eventually has_all
-run 'cluster promote'
-wait_for "$mirror"
-run consume
-
-rollway -b m1:9092 topic delete orders --yes
+# Failback must reopen a topic whose writes were blocked.
+rollway -b k1:9092 topic alter orders --set max.message.bytes=78
 rollway -b k1:9092 topic create other
 background rollway -b m1:9092 cluster mirror --from k1:9092
 mirror=$!
