@@ -2,7 +2,7 @@ librollway-logger(3)
 
 # NAME
 
-librollway-logger - logging that does not wait and does not lose a line
+librollway-logger - asynchronous logging that preserves lines when a process crashes
 
 # SYNOPSIS
 
@@ -19,252 +19,269 @@ int64_t rollway_logger_close(int timeout_ms);
 
 # DESCRIPTION
 
-A call copies its arguments into a ring that belongs to the calling thread, and returns: no lock, no system call, no
-allocation, no formatting. Threads of the library format and write. The rings lie in a file that is mapped shared: when
-the process is killed, lines that were not yet written stay there, and are written when the program is started again.
+A logging call copies its arguments into the calling thread's ring buffer and returns. It takes no lock, makes no system
+call, allocates no memory and formats nothing. The library's background threads format and write the lines. The ring buffers
+are stored in a shared memory-mapped file. If the process is killed, unwritten lines remain in that file and are written when
+the program restarts.
 
-The header is for C99, C11 and C++11 and what came later, with gcc and clang. In C99 there are only the calls whose
-names end in _f_.
+The header supports C99, C11, C++11 and later standards, with gcc and clang. In C99, only the logging calls whose names end
+in _f_ are available.
 
 # LOGGING
 
 *rollway_trace*, *rollway_debug*, *rollway_info*, *rollway_warn*, *rollway_error*, *rollway_fatal*
-	A message, which is a string literal, and at most 16 pairs of a key, also a literal, and a value: integers,
-	floating point, _bool_, _char_, text (NULL is allowed), pointers; in C++ also what has _data()_ and _size()_,
-	durations, paths, optionals and classes with an _operator<<_. Converting those may allocate memory.
+	Log a message with at most 16 key-value pairs. The message and the keys must be string literals. A value can be an integer, a
+	floating-point number, a _bool_, a _char_, a string (NULL is allowed) or a pointer. C++ also accepts types with _data()_ and
+	_size()_, durations, paths, optionals and classes with an _operator<<_. Converting those may allocate memory.
 
 *rollway_tracef*, *rollway_debugf*, *rollway_infof*, *rollway_warnf*, *rollway_errorf*, *rollway_fatalf*
-	A format of *printf*(3) and its arguments, which are copied.
+	Log a *printf*(3) format. The arguments are copied.
 
 *rollway_to*(logger, level, message, ...), *rollway_tof*(logger, level, format, ...)
-	The same, to another logger, at a level that may be chosen at run time.
+	Log to the given logger, at a level that may be chosen at run time.
 
 *rollway_log*(logger, level, format, ...), *rollway_vlog*(logger, level, format, args)
-	For a log function that a program has already: the format, too, may be made at run time. _args_ is a _va\_list_.
+	For wrapping a program's existing log function. The format may also be built at run time. _args_ is a _va\_list_.
 
 *rollway_log_packed*(logger, level, strings, size)
-	For other languages, whose message and keys are made at run time. Each of the _strings_ ends with a NUL: the logger's name
-	as the line shows it, file, line, function and message; then the key and the value of at most 64 fields. A value begins
-	with _s_ if the rest is text, and with _j_ if it is a value of JSON, which is not checked.
-	With _logger_ NULL, the name in _strings_ decides level and appenders; such a call is not for signal handlers.
+	For language bindings, which build messages and keys at run time. _strings_ is a sequence of NUL-terminated strings: the
+	logger name to display, file, line, function and message, followed by the key and value of at most 64 fields. A value begins
+	with _s_ if the rest is text, or with _j_ if the rest is JSON, which is not validated. If _logger_ is NULL, the name in
+	_strings_ selects the level and appenders, and the call is not safe in a signal handler.
 
 *rollway_every*(ms, level, message, ...), *rollway_everyf*
-	At most once in that time from this place in the program. The next line carries _suppressed_, how many were not.
+	Log at most once per interval from this call site. The field _suppressed_ of the next line counts the skipped calls.
 
 *rollway_sample*(n, level, message, ...), *rollway_samplef*
-	One of every _n_ from this place. The line carries _sample_.
+	Log one of every _n_ calls from this call site. The line has the field _sample_.
 
 *ROLLWAY_ERRNO*
-	Stands for a pair: the words of *errno*, and its number.
+	Use in place of a key-value pair to log the description and number of *errno*.
 
 *ROLLWAY_TEXT*(p, n), *ROLLWAY_BYTES*(p, n)
-	Values: text that is not NUL-terminated; bytes, written in hexadecimal.
+	Pass as a value a string that is not NUL-terminated, or bytes to be written in hexadecimal.
 
 *rollway_wanted*(logger, level)
-	True when such a line would be taken: for arguments that are expensive to compute.
+	Returns true if the level is enabled for the logger. Use it to avoid computing expensive arguments.
 
 *rollway_context_set*(key, value), *rollway_context_clear*()
-	Fields of every line of this thread from now on, at most 8 and 256 bytes; a value of NULL takes one away.
+	Set or clear fields that are added to every later line of this thread. The limit is 8 fields and 256 bytes. A NULL value
+	removes a field.
 
 *ROLLWAY_LOGGER*
-	Defined before the header is included: the logger that the macros use.
+	Define this before including the header to select the logger that the macros use.
 
 *ROLLWAY_LEVEL_MIN*
-	Defined before the header is included: call sites below this level are not compiled.
+	Define this before including the header to compile out call sites below this level.
 
 # LOGGERS
 
 *rollway_logger_get*(name)
-	The logger of that name. A setting for _net_ holds for _net.http_ as well.
+	Returns the logger with that name. A setting for _net_ also applies to _net.http_.
 
 *rollway_logger_set_level*(name, level)
-	Until the settings are read again.
+	Sets a logger's level until the settings are reloaded.
 
 *rollway_logger_switch*(file, function, on)
-	Call sites on (1), off (0) or by their level (-1), by patterns in which a star stands for anything.
+	Enables (1) or disables (0) the matching call sites, or lets their level decide (-1). _file_ and _function_ are patterns in
+	which an asterisk matches any text.
 
-# STARTING AND ENDING
+# STARTUP AND SHUTDOWN
 
 *rollway_logger_start*(options)
-	Reads the settings: of _options.file_, then _options.settings_, then of the environment; the later wins.
-	Calls before it, and after the close, go to standard error at once, from WARN on.
+	Starts the logger. Settings are read from _options.file_, then _options.settings_, then the environment, and later sources
+	override earlier ones. Before the start and after the close, calls at WARN or above write directly to standard error.
 
 *rollway_logger_open*(path)
-	The same for a program that has one file to log to and nothing to set.
+	Starts the logger with one log file and default settings.
 	_~/_, _$NAME_, _%p_ and _%%_ in the path are expanded as in the settings.
 
 *rollway_logger_reload*()
-	Reads them again. On an error everything stays as it was. Not for signal handlers: let the handler set a flag, or
-	use *sigwait*(3), or *rollway_logger_reload_on*.
+	Reloads the settings. On an error, the previous settings remain in effect. This function is not safe in a signal handler: set
+	a flag in the handler, or use *sigwait*(3) or *rollway_logger_reload_on*.
 
 *rollway_logger_reload_from*(file)
-	The same with another file, which later reloads read too.
+	Reloads the settings from another file, which later reloads also use.
 
 *rollway_logger_reload_on*(signal)
-	Has a thread of the library read them again after this signal, SIGHUP for example. 0 gives the signal back.
+	Makes a background thread reload the settings when this signal arrives, for example SIGHUP. Pass 0 to stop handling the
+	signal.
 
 *rollway_logger_reopen*()
-	Opens files again that somebody has moved. They find out themselves within a second.
+	Reopens log files that have been moved. File appenders also detect this automatically within a second.
 
 *rollway_logger_flush*(timeout_ms)
-	Waits until all that was logged before is written.
+	Waits until all previously logged lines are written.
 
 *rollway_logger_close*(timeout_ms)
-	The same, and ends the threads. Returns how many lines could not be written in time; they are written when the program is started again.
+	Flushes, then stops the background threads. Returns the number of lines that could not be written in time. Those lines are
+	written when the program restarts.
 
 *rollway_logger_finish*()
-	Does what *exit*(3) does, for a program that is about to call *\_exit*(2): waits for the lines as long as their destination
-	takes some every two seconds, and then for brokers.
+	Performs the flush that normally runs at *exit*(3), for a program that is about to call *\_exit*(2). It waits for pending
+	lines as long as their destination makes progress every two seconds, and then waits for brokers.
 
 *rollway_logger_finish_on*(signal)
-	If this signal, SIGTERM for example, has its default action, it first waits up to two seconds for the lines.
+	If this signal, for example SIGTERM, has its default action, delays that action by up to two seconds to write pending lines.
 
 *rollway_output_open*(options, ret_output), *rollway_output_write*(output, level, strings, size), *rollway_output_flush*(output), *rollway_output_close*(output)
-	For other languages' handlers: appenders beside the logger, to which the calling thread writes records in the form of
-	*rollway_log_packed*. One thread at a time may use an output. After ROLLWAY_E_TIMEOUT the line is kept for the next write or flush.
+	For log handlers in other languages. An output is a set of appenders independent of the logger. The calling thread writes
+	records to it in the format of *rollway_log_packed*. Only one thread at a time may use an output. After ROLLWAY_E_TIMEOUT,
+	the line is kept for the next write or flush.
 
 *rollway_logger_error*()
-	What the last failure of a start, a reload or a flush on this thread was about, in words.
+	Returns the error message of the last failed start, reload or flush on this thread.
 
 *rollway_logger_get_stats*(stats)
-	Accepted, dropped, suppressed, blocked, truncated, written, failed, rescued.
+	Gets the counts of accepted, dropped, suppressed, blocked, truncated, written, failed and rescued lines.
 
 *rollway_logger_get_appender_stats*(i, stats)
-	The same of each appender, from 0 on, with its last error, its breaker, and what waits for it.
+	Gets the counters, last error, circuit breaker state and backlog of appender _i_. Appenders are numbered from 0.
 
 *rollway_logger_metrics*(out, size)
-	All of them as Prometheus text.
+	Writes all statistics in the Prometheus text format.
 
 *rollway_logger_memory*(appender, out, size, ret_n)
-	What a memory appender has kept.
+	Copies the lines that a memory appender holds.
 
 *rollway_logger_add_callback*(name, callback, arg), *rollway_logger_add_formatter*(name, formatter, arg)
-	Functions of the program as an appender and as a format. They read a line by *rollway_event_time_ns*,
+	Register a function as an appender or as a formatter. The function reads a record with *rollway_event_time_ns*,
 	*rollway_event_level*, *rollway_event_logger*, *rollway_event_file*, *rollway_event_line*, *rollway_event_thread*,
 	*rollway_event_message* and *rollway_event_field*.
 
-Any function may be called from any thread at any time. From signal handlers: the logging calls, nothing else. After
-*fork*(2) the parent writes what the child logs, for as long as it lives; then the child does so itself.
+Any function may be called from any thread at any time. Only the logging calls are safe in signal handlers. After *fork*(2),
+the parent writes the child's lines. When the parent exits, the child starts writing them itself.
 
 # RETURN VALUE
 
-0, or a negative _ROLLWAY_E\_\*_ of _rollway/log.h_. *rollway_logger_close* returns a number of lines. A logging call
-returns nothing and leaves *errno* as it was.
+Functions return 0 or a negative _ROLLWAY_E\_\*_ code from _rollway/log.h_. *rollway_logger_close* returns a number of lines.
+A logging call returns nothing and preserves *errno*.
 
-# WHAT IS KEPT
+# DURABILITY
 
-The program ends by *rollway_logger_close*():
-	All is written first.
+The program calls *rollway_logger_close*():
+	All lines are written first.
 
-It is killed, crashes, or calls *\_exit*(2):
-	Lines are in the file within milliseconds. Those of the last milliseconds stay in the file of the rings, and are
-	written, once, when the program is started again. With _share_ (several processes write to one file) the lines of
-	the very last write may be there twice.
+The program is killed, crashes, or calls *\_exit*(2):
+	Lines normally reach the log file within milliseconds. Newer lines remain in the ring buffer file and are written exactly
+	once when the program restarts. With _share_ (several processes write to one file), the lines of the last write may be
+	duplicated.
 
-It crashes after *rollway_fatal*():
-	All is in the file: calls from *write.level* on return when their line is there.
+The program crashes after *rollway_fatal*():
+	All lines are in the log file, because calls at *write.level* or above return only after their line is written.
 
-A destination is away:
-	Lines wait in the journal (*journal.bytes*); what is meant for a broker waits on disk (*spool.bytes*).
+A destination is unavailable:
+	Lines wait in the library's journal, a buffer shared by the appenders (*journal.bytes*). Lines for a broker wait in a spool
+	on disk (*spool.bytes*).
 
 The power fails:
-	What the operating system had written is there, or what *sync* of the appender says. The rings are lost.
+	Lines survive if the operating system had written them to disk, or if the appender's *sync* setting had forced that. The ring
+	buffers are lost.
 
-Lines that a full ring drops are counted by level and told by the logger _rollway_.
+Lines dropped because a ring buffer is full are counted by level and reported through the logger _rollway_.
 
 # SETTINGS
 
-Lines _key = value_; a line that begins with *#* is a comment. Quotes around a value are no part of it; in paths _~/_, _$NAME_ and
-_${NAME}_ mean what they mean in a shell. _ROLLWAY\_LOG="level=debug; appender.file.path=/tmp/x.log"_ in the
-environment wins over the file.
+A settings file consists of _key = value_ lines. A line that begins with *#* is a comment. Quotes around a value are removed.
+In paths, _~/_, _$NAME_ and _${NAME}_ are expanded as in a shell. The environment overrides the file, for example
+_ROLLWAY\_LOG="level=debug; appender.file.path=/tmp/x.log"_. Defaults are shown in parentheses.
 
 *level*, *level.*_logger_ (info)
-	trace, debug, info, warn, error, fatal, off. The longest name that fits counts.
+	trace, debug, info, warn, error, fatal, off. The longest matching logger name applies.
 
 *mode* (async)
-	_sync_: each call returns when its line is written (and synced, if the appender has _sync = always_). _ROLLWAY\_LOG\_SYNC=1_ says the same.
+	With _sync_, each call returns only after its line is written (and synced, if the appender has _sync = always_).
+	_ROLLWAY\_LOG\_SYNC=1_ has the same effect.
 
 *write.level* (fatal; error if all appenders are consoles)
-	Calls from this level on return when their line is in the file. _off_: none does.
+	Calls at this level or above return only after their line is written. _off_ disables this.
 
-*overflow*, *overflow.*_level_ (drop; from error on: block 100ms)
-	When a ring is full: _drop_, _drop\_oldest_, _block_, or _block_ and a time.
+*overflow*, *overflow.*_level_ (drop; error and above: block 100ms)
+	The action when a ring buffer is full: _drop_, _drop\_oldest_, _block_, or _block_ with a timeout.
 
 *ring.bytes* (1MiB), *memory.bytes* (256MiB), *journal.bytes* (16MiB)
-	A ring, all rings, and what waits for the slowest appender.
+	The size of one ring buffer, of all ring buffers, and of the journal that holds lines for the slowest appender.
 
 *poll* (1ms)
-	How often rings are looked at.
+	The interval at which ring buffers are polled.
 
 *limit.*_what_, *sample.*_what_
-	At most so many lines of a logger or a source file (_100/s_, _10/m burst 50_), or one of so many (_1/100_).
+	A rate limit (_100/s_, _10/m burst 50_) or sampling rate (_1/100_) for a logger or source file.
 
 *reload*
-	SIGHUP, SIGUSR1 or SIGUSR2: at this signal the settings are read again.
+	The signal that reloads the settings: SIGHUP, SIGUSR1 or SIGUSR2.
 
 *metrics.path*, *metrics.interval* (15s)
-	A file that gets the metrics, for node_exporter's textfile collector.
+	The file to which metrics are written, and how often, for node_exporter's textfile collector.
 
 *rings.dir*
-	Where the memory lies that outlives the program. Default: _$XDG\_STATE\_HOME/rollway/rings_ when that is set (and, for
-	system users, exists); else for system users _/dev/shm/rollway-<uid>_, for others _~/.local/state/rollway/rings_. _none_: nothing survives a kill.
+	The directory of the ring buffer file. The default is _$XDG\_STATE\_HOME/rollway/rings_ if that variable is set (for system
+	users, the directory must also exist). Otherwise it is _/dev/shm/rollway-<uid>_ for system users and
+	_~/.local/state/rollway/rings_ for other users. With _none_, unwritten lines are lost when the process is killed.
 
 *appender.*_name_*.type*
-	file, console, syslog, journald, memory, callback or broker. Without an appender: standard error.
+	file, console, syslog, journald, memory, callback or broker. If no appender is configured, lines go to standard error.
 
 *level*, *loggers*, *format*, *site*, *thread*, *overflow*
-	Of every appender: least level; names of loggers; logfmt, json, a pattern or a formatter; whether to write file
-	and line, and the thread; what to do, by level as well, when the journal is full because of this one: drop_oldest, drop,
-	block, block and a time, breaker.
+	These apply to every appender. *level* is the minimum level, and *loggers* selects loggers by name. *format* is logfmt, json,
+	a pattern or a formatter's name. *site* adds the file and line, and *thread* adds the thread. *overflow*, which can be set
+	per level, is the action when this appender's backlog fills the journal: drop_oldest, drop, block, block with a timeout, or
+	breaker.
 
 *consumers* (1)
-	Threads that make lines of records when there are many; their order stays.
+	The number of threads that format records under high load. The order of lines is preserved.
 
 *breaker.failures* (5), *breaker.pause* (5s)
-	Failures in a row that open its breaker, and the most between two attempts then. A broker's: failures to send.
+	The number of consecutive failures that opens the appender's circuit breaker, and the maximum delay between retries while it
+	is open. A broker appender counts failures to send.
 
 *colour*, *color* (auto)
-	Levels in colour: always, never, auto.
+	Whether levels are coloured: always, never or auto.
 
 *flush.pause* (10ms, broker: 100ms)
-	A line that comes alone is written at once. Those that come so soon after a write are gathered.
+	An isolated line is written immediately. Lines that arrive within this time after a write are batched.
 
 *flush.interval* (5s), *flush.bytes* (10MiB), *flush.records* (1000), *flush.level* (error)
-	What was gathered is written when the first of them is reached, at the latest.
+	A batch is written at the latest when any of these thresholds is reached.
 
-*path*, *mode*, *owner* (those of the log before; at first 0640), *sync* (never), *share* (false), *rotate.size*, *rotate.interval*, *rotate.count*, *rotate.total*, *rotate.age*, *rotate.compress* (none)
-	Of a file. _%p_ in the path is the process. sync: never, always, interval or a time; compress: none, gzip, zstd.
+*path*, *mode*, *owner* (as the previous file; initially 0640), *sync* (never), *share* (false), *rotate.size*, *rotate.interval*, *rotate.count*, *rotate.total*, *rotate.age*, *rotate.compress* (none)
+	File appender settings. _%p_ in the path is the process id. *sync* is never, always, interval or a duration.
+	*rotate.compress* is none, gzip or zstd.
 	A small size or time without a unit is ignored, with a warning, where it would delete logs.
 
 *rotate.zone* (utc), *rotate.name* (time), *create.dirs* (false)
-	Of a file. With the zone local, an interval of 1d ends at local midnight. With the name date, a rotated file is
-	named like _app.log.2026-11-23_, which needs extended attributes. create.dirs creates all missing directories of the path.
+	File appender settings. With _rotate.zone = local_, an interval of 1d ends at local midnight. With _rotate.name = date_,
+	rotated files have names like _app.log.2026-11-23_, which requires extended attributes. *create.dirs* creates all missing
+	directories of the path.
 
 *stream* (stderr), *timeout* (1s)
-	Of the console.
+	Console appender settings.
 
 *address*, *facility* (user), *app*, *sd_id*, *max_size*, *timeout* (1s)
-	Of syslog: a path, for lines as *syslog*(3) writes them, or udp://host:port, tcp://host:port, for RFC 5424.
+	Syslog appender settings. The address is a socket path, which uses the format of *syslog*(3), or udp://host:port or
+	tcp://host:port, which use RFC 5424.
 
 *address*, *identifier*, *timeout* (1s)
-	Of journald. It drops what a service logs beyond its rate limit, 10,000 messages in 30 s, without an error here:
+	Journald appender settings. journald silently drops messages above a service's rate limit of 10,000 messages in 30 s:
 	see _RateLimitBurst_ in *journald.conf*(5).
 
 *bytes* (1MiB), *lines*
-	Of memory.
+	Memory appender settings.
 
 *callback*
-	Of a callback: a name that was added.
+	For a callback appender, the name under which the callback was registered.
 
-*brokers* (127.0.0.1:9092), *topic*, *partition* (service), *compression* (lz4), *acks* (all), *service* (the application) and *host* (the headers of each record), *client.id*, *client.config* (a file of Kafka client properties: TLS and the login), *request.timeout* (30s), *close.drain* (2s), *spool.dir*, *spool.bytes* (1GiB), *spool.overflow* (drop_oldest), *spool.sync* (os)
-	Of a broker, any that speaks Kafka's protocol.
+*brokers* (127.0.0.1:9092), *topic*, *partition* (service), *compression* (lz4), *acks* (all), *service* (the application) and *host* (the headers of each record), *client.id*, *client.config* (a file of Kafka client properties for TLS and authentication), *request.timeout* (30s), *close.drain* (2s), *spool.dir*, *spool.bytes* (1GiB), *spool.overflow* (drop_oldest), *spool.sync* (os)
+	Broker appender settings. Any Kafka-compatible broker works.
 
-Patterns: *%d* time in UTC and *%D* in local time, with a form where one is wanted (*%d{*yyyy-MM-dd HH:mm:ss,SSS*}*,
-*%d{*%H:%M:%S*}*, *%d{*ISO8601*}*), *%p* level, *%c* logger (*%c{*1*}*: its last part), *%m* message (*%m{*raw*}*: as it is, with its
-line ends), *%k* all fields, each with a blank before it, *%X{*key*}* one, *%t* thread, *%i* process, *%F* *%L* *%M* file, line
-and function, *%n* the end of the line; *%-5p* and *%.20c* as in *printf*(3). The names of log4j and logback work, too.
+In a pattern, *%d* is the time in UTC and *%D* is local time. Both accept a format (*%d{*yyyy-MM-dd HH:mm:ss,SSS*}*,
+*%d{*%H:%M:%S*}*, *%d{*ISO8601*}*). *%p* is the level, *%c* the logger name and *%c{*1*}* its last component. *%m* is the
+message, and *%m{*raw*}* is the unescaped message with its line breaks. *%k* is all fields, each preceded by a space, and
+*%X{*key*}* is one field. *%t* is the thread and *%i* the process id. *%F*, *%L* and *%M* are the file, line and function,
+and *%n* is a newline. Widths such as *%-5p* and *%.20c* work as in *printf*(3). The conversion names of log4j and logback
+also work.
 
-A field that is called _time_, _level_, _logger_ or _msg_ (JSON: _message_) is written with a *\_* behind its name.
+A field that is called _time_, _level_, _logger_ or _msg_ (JSON: _message_) is written with a *\_* appended to its name.
 
 # EXAMPLE
 

@@ -2,7 +2,7 @@ librollway(3)
 
 # NAME
 
-librollway - a commit log in a directory, for programs
+librollway - an embedded commit log stored in a directory
 
 # SYNOPSIS
 
@@ -24,40 +24,44 @@ int rollway_log_close(struct rollway_log *log);
 
 # DESCRIPTION
 
-Records get consecutive offsets and never change. When *rollway_log_append* returns, they are on disk (_fdatasync_, shared by all
-threads that wait), unless _options.durability_ asks for less. The files are those of a partition of Apache Kafka: its tools and
-*rollway-log*(1) read them.
+Records get consecutive offsets and never change. When *rollway_log_append* returns, the records are on disk, unless
+_options.durability_ selects a weaker guarantee. Threads that append concurrently share one _fdatasync_. The files have the
+format of an Apache Kafka partition, so Kafka's tools and *rollway-log*(1) can read them.
 
-Functions return 0 or a negative code; *rollway_strerror* has words for it, *rollway_log_error* tells path, offset and
-cause. Any number of threads may use a log, one thread at a time a cursor. One process writes a directory; others may open it with
-_options.read_only_. The header says everything about each function, and lists the options with their defaults.
+Functions return 0 or a negative error code. *rollway_strerror* describes the code, and *rollway_log_error* reports the path,
+offset and cause. Any number of threads may share a log, but only one thread at a time may use a cursor. Only one process can
+write to a directory; others may open it with _options.read_only_. The header documents each function and lists the options
+with their defaults.
 
 # WRITING
 
 *rollway_log_open*, *rollway_log_close*
-	Open or create, repairing what a crash left; flush and free. *rollway_log_cut_bytes* tells how much was not whole.
+	Opening creates the log if necessary and runs crash recovery. *rollway_log_cut_bytes* returns the number of bytes that
+	recovery truncated. Closing flushes the log and frees the handle.
 	Opening waits up to _options.lock_timeout_ms_ for another writer to close the log.
 
 *rollway_log_append*, *rollway_log_append_batch*
-	Records, all or none; a record batch as a producer of Kafka sends it.
+	Append records atomically, or append a record batch in the format that a Kafka producer sends.
 
 *rollway_log_flush*
-	Makes durable what was appended before.
+	Makes all previously appended records durable.
 
 *rollway_log_truncate*, *rollway_log_trim*, *rollway_log_retain*
-	Remove the end, from an offset on; the start, up to one; what is older or more than the options allow.
+	Truncating removes the records at and after an offset. Trimming removes the records before an offset. Retention removes the
+	records that exceed the age or size limits in the options.
 	Retention is automatic only with _options.retention_check_ms_.
 
 *rollway_log_compact*
-	Keeps only the latest record of each key; offsets stay, with gaps. Other threads append and read meanwhile.
+	Keeps only the latest record of each key. Records keep their offsets, which leaves gaps. Other threads can append and read
+	during compaction.
 
 # READING
 
 *rollway_cursor_new*, *rollway_cursor_next*, *rollway_cursor_free*
-	From an offset on. A record belongs to the cursor and is valid until the next call on it.
+	Read records starting at an offset. A record is owned by the cursor and is valid until the next call on that cursor.
 
 *rollway_cursor_wait*, *rollway_cursor_seek*, *rollway_cursor_offset*
-	Wait for more at the end; go elsewhere, also past damage; where the cursor is.
+	Wait for new records, move to another offset (including past corruption), and return the cursor's offset.
 
 *rollway_log_commit*, *rollway_log_committed*, *rollway_log_forget*
 	Durably store, return and delete the offset at which a named reader resumes. A read-only handle can commit too.
@@ -67,14 +71,16 @@ _options.read_only_. The header says everything about each function, and lists t
 	Update the offsets of a read-only handle; find the first intact record after a corrupt batch.
 
 *rollway_log_start_offset*, *rollway_log_end_offset*, *rollway_log_durable_offset*
-	The first record; the one that comes next; up to where all is on disk.
+	Return the offset of the first record, the offset of the next record to be appended, and the offset up to which the log is on
+	disk.
 
 *rollway_log_find_time*, *rollway_log_size*, *rollway_log_verify*, *rollway_version*
-	The first offset since a time; bytes of all segments; every checksum and index entry; the library's version.
+	Find the first offset at or after a time, return the total size of the segments, verify every checksum and index entry, and
+	return the library's version.
 
 # EXAMPLE
 
-Appends its arguments and prints all that the log holds:
+This program appends its arguments to a log, then prints all records:
 
 ```
 #include <stdio.h>

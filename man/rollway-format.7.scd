@@ -2,13 +2,13 @@ rollway-format(7)
 
 # NAME
 
-rollway-format - how rollway prints and reads records, and which records it chooses
+rollway-format - record formats and offset ranges of rollway commands
 
 # DESCRIPTION
 
-*rollway consume -f* FORMAT prints each record in that format, *rollway produce -f* FORMAT cuts its input
-into records by it. A format is text in which fields stand. The language is that of rpk; with *--kcat*
-the letters of kcat are understood.
+*rollway consume -f* FORMAT prints each record in that format, and *rollway produce -f* FORMAT uses the format to parse its
+input into records. A format is literal text with placeholders for fields. The syntax is the same as rpk's. *--kcat* selects
+kcat's placeholders.
 
 # FIELDS
 
@@ -19,7 +19,7 @@ the letters of kcat are understood.
 |  *%v*, *%V*
 :  value; its length
 |  *%h{...}*
-:  once per header, with *%k %v %K %V* inside; alone: key=value and a blank
+:  once per header, with *%k %v %K %V* inside; without braces, key=value and a space
 |  *%H*
 :  number of headers
 |  *%p*
@@ -27,7 +27,7 @@ the letters of kcat are understood.
 |  *%o*
 :  offset
 |  *%e*
-:  epoch of the leader that took the record
+:  leader epoch of the record
 |  *%d*
 :  timestamp, in milliseconds since 1970
 |  *%x*, *%y*
@@ -37,7 +37,7 @@ the letters of kcat are understood.
 |  *%\[*, *%|*, *%\]*
 :  log start offset, last stable offset, high watermark
 |  *%i*
-:  records so far
+:  number of records so far
 |  *%%*, *%{*, *%}*
 :  a percent sign, braces
 
@@ -48,9 +48,9 @@ With *--kcat*: *%s* is the value, *%S* its length, *%T* the timestamp, and the l
 
 # MODIFIERS
 
-In braces after a field, for example *%v{hex}*.
+A modifier follows a field in braces, for example *%v{hex}*.
 
-After a text (topic, key, value): *hex*, *base64*, *base64raw* (without padding), *json* (a quoted JSON
+After a text field (topic, key, value): *hex*, *base64*, *base64raw* (without padding), *json* (a quoted JSON
 string), *unpack[...]* (output only), *re[...]* (input only).
 
 After a number: *ascii* (the default), *hex4* to *hex64*, *big8* to *big64* and *little8* to *little64*
@@ -62,47 +62,46 @@ Brackets may be replaced by *#*: *re#\[a-z\]+#*.
 
 ## unpack
 
-Numbers out of binary data, for example *%v{unpack[>iqs]}*. *<* and *>* say that little-endian or
-big-endian numbers follow (big-endian without either). *b h i q* are signed numbers of 8, 16, 32 and 64
-bits, *B H I Q* unsigned ones. *c* or *.* is a character, *x* puts a blank into the output, *s* is the
-rest as text, *$* says that nothing may be left.
+*unpack* decodes binary data, for example *%v{unpack[>iqs]}*. *<* and *>* select little-endian or big-endian (the default)
+for the numbers that follow. *b h i q* are signed integers of 8, 16, 32 and 64 bits, and *B H I Q* are unsigned. *c* or *.*
+is a character, *x* prints a space, and *s* prints the remaining bytes as text. *$* asserts that no bytes remain.
 
 # INPUT
 
-A field of input ends at the text that follows it in the format; or it is as long as the length before it
-said; or it is what the regular expression of *re[...]* matches. The text at the end of the format ends the
-record, and no field that is looked for by its delimiter goes beyond it: with *%k %v\\n* a line without a
-blank is an error that names the line. At the end of the input that last text may be missing.
+The end of an input field is determined by the delimiter that follows it in the format, by a preceding length field, or by
+the regular expression in *re[...]*. The text at the end of the format is the record delimiter, and a delimited field never
+extends past it. For example, with *%k %v\\n*, a line without a space is an error, reported with its line number. The last
+record of the input may omit the record delimiter.
 
-Without *-f*, *-K* and *-D* name the delimiters, as kcat does; a record without the delimiter of *-K* is a value
-without a key.
+If *-f* is not given, *-K* and *-D* set the delimiters, as in kcat. A record that does not contain the *-K* delimiter is a
+value without a key.
 
-*%t %k %v %p %d %h %H* and the lengths can be read. *%o* is read and ignored. A length of \-1 makes null.
+*%t %k %v %p %d %h %H* and the lengths can be read. *%o* is read and ignored. A length of \-1 means null.
 
 *-f json* reads lines of JSON as *rollway consume --json*, *rollway log export -f json* and *kcat -C -J* write them.
-Key, value, headers and timestamp are taken; topic, partition and offset are not. *null* is null, bytes
-that are no text are *{"base64":"..."}*. A line without a value, or with a misspelt name, is refused:
-a value of *null* deletes its key from a compacted topic, and is therefore written out.
+The key, value, headers and timestamp are used, and the topic, partition and offset are ignored. JSON *null* is a null key or
+value, and binary data is written as *{"base64":"..."}*. A line without a value, or with a misspelt field name, is rejected.
+A *null* value must be explicit, because it deletes its key from a compacted topic.
 
 # OFFSETS
 
-*-o* says from where to where to read, in each partition:
+*-o* selects the range to read in each partition:
 
 |[ *start*, *end*
-:< from the oldest record; what comes from now on
+:< from the oldest record; only new records
 |  *:end*
-:  from the oldest to the end as it is now
+:  from the oldest to the current end
 |  *47*, *47:*
 :  from offset 47
 |  *+10*, *-10*
 :  from 10 after the oldest; from 10 before the end
 |  *5:10*, *:10*
-:  from 5, or the oldest, up to 10 (without it)
+:  from 5, or the oldest, up to 10 (exclusive)
 |  *@t*, *@:t*, *@t1:t2*
 :  by time: from t; up to t; between
 
 A time is 13 digits (milliseconds), up to 11 digits (seconds), a date (2026-01-31), RFC 3339
-(2026-01-31T12:00:00Z), *today*, *yesterday*, or a time span before now (\-48h). kcat's *beginning*, *s@ms* and *e@ms* are
+(2026-01-31T12:00:00Z), *today*, *yesterday*, or a relative time (\-48h). kcat's *beginning*, *s@ms* and *e@ms* are
 understood.
 
 # EXAMPLES
@@ -113,13 +112,13 @@ Partition, offset and value of each record:
 rollway consume events -f '%p %o %v\\n'
 ```
 
-Keys and values with their lengths before them, losslessly from one topic to another:
+Copy keys and values losslessly to another topic, using length prefixes:
 
 ```
 rollway consume a -e -f '%K{big32}%V{big32}%k%v' | rollway produce b -f '%K{big32}%V{big32}%k%v'
 ```
 
-Whole records, headers and timestamps too:
+Copy whole records, including headers and timestamps:
 
 ```
 rollway consume a -e --json | rollway produce b -f json

@@ -14,41 +14,41 @@ Rollway keeps records in topics, in the order in which they arrived, and loses n
 acknowledged. It speaks the wire protocol of Apache Kafka: existing clients work unchanged. This one
 program is the broker (*rollway server*, *rollway dev*) and every client and administration command.
 
-*rollway -h* lists the commands by subject, *rollway* COMMAND *-h* explains one in short, *--help* in full. Each
-family of commands has a page of its own, for example *rollway-topic*(1), *rollway-produce*(1); *rollway-format*(7) is the language of formats and
-offsets, *rollway-config*(5) has the configuration keys.
+*rollway -h* lists the commands by subject. *rollway* COMMAND *-h* prints a command's short help, and *--help* prints the
+full help. Each command group has its own manual page, for example *rollway-topic*(1) and *rollway-produce*(1).
+*rollway-format*(7) describes record formats and offset ranges, and *rollway-config*(5) lists the configuration keys.
 
 # OUTPUT
 
 Data goes to standard output, everything else to standard error. Tables are aligned for people;
-*--plain* separates by tabs and leaves the heading out; *--json* prints one document, or for streams one
+*--plain* prints tab-separated rows without a heading; *--json* prints one document, or for streams one
 document per line. An error with *--json* is an object with the member _error_, on standard error.
 
 # EXIT STATUS
 
-The same for all commands: *0* success, *1* the operation failed, *2* wrong usage, *3* a broker can not be
-reached or the time limit passed, *4* not authenticated or not authorized, *5* not found, *6* exists
-already or conflicts with what is there, *7* some of several things failed, *8* unhealthy, *130*
-interrupted, *143* ended by SIGTERM. A server that is told to stop and stops ends with 0.
+All commands use the same codes: *0* success, *1* the operation failed, *2* invalid usage, *3* a broker is unreachable or the
+operation timed out, *4* not authenticated or not authorized, *5* not found, *6* already exists or conflicts with the current
+state, *7* partial failure, *8* unhealthy, *130* interrupted, *143* ended by SIGTERM. A server that shuts down cleanly on a
+signal exits with 0.
 
 # ENVIRONMENT
 
 *ROLLWAY_BROKERS*
-	The first brokers to ask, when *--brokers* is not given.
+	The bootstrap brokers, when *--brokers* is not given.
 
 *ROLLWAY_COMMAND_CONFIG*
-	A file of Kafka client properties with TLS and the login, when *--command-config* is not given.
-	Its *bootstrap.servers* counts when nothing else names brokers.
+	A file of Kafka client properties for TLS and authentication, when *--command-config* is not given.
+	Its *bootstrap.servers* is used if no brokers are specified elsewhere.
 
 *ROLLWAY_LOCAL_TOKEN_FILE*
 	A file with the token that *rollway search* sends to a broker on localhost, when it has no
-	login and no *ROLLWAY_HTTP_TOKEN*. The container image sets it.
+	credentials and no *ROLLWAY_HTTP_TOKEN*. The container image sets it.
 
 *NO_COLOR*
-	When set and not empty: no colours.
+	Disables coloured output when set and not empty.
 
 *PAGER*
-	What shows long help on a terminal; *cat* switches it off.
+	The program that displays long help on a terminal. Set it to *cat* to disable paging.
 
 # EXAMPLES
 
