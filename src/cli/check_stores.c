@@ -22,8 +22,8 @@ int rw_check_stores(struct rw_cli *cli, const struct rw_env *env, const struct r
     const bool calls = rw_file_is_in(env, data_dir, "meta.properties");
     if (calls && gates->ways[RW_TO_BROKERS].tls && rw_stored_topics_read(env, data_dir, &stored))
         rw_cli_note(cli,
-                    "listener %s was not tried with other brokers: only a controller's data "
-                    "directory names them",
+                    "listener %s was not tested against other brokers: only a controller's data "
+                    "directory has their addresses",
                     gates->ways[RW_TO_BROKERS].name);
     rw_os_dialer_init(&dialer);
     rw_arena_init(&arena, 0);

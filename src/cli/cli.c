@@ -305,7 +305,7 @@ int rw_cli_flush(struct rw_cli *cli)
             end_by_pipe();
         } else if (errno != EINTR) {
             cli->stdout_failed = true;
-            rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "can not write to standard output: %s",
+            rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "cannot write to standard output: %s",
                         strerror(errno));
         }
     }
@@ -459,8 +459,8 @@ int rw_cli_confirm(struct rw_cli *cli, const char *question)
     if (rw_cli_has(cli, "yes"))
         return RW_EXIT_OK;
     if (isatty(STDIN_FILENO) != 1)
-        return rw_cli_fail(cli, RW_EXIT_USAGE, "add --yes to do it without being asked",
-                           "this needs a confirmation, and standard input is no terminal: %s",
+        return rw_cli_fail(cli, RW_EXIT_USAGE, "add --yes to skip the confirmation",
+                           "confirmation is required, but standard input is not a terminal: %s",
                            question);
     struct rw_buf b;
     rw_buf_init(&b);

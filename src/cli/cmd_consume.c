@@ -89,7 +89,7 @@ static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p,
                                                  : fresh,
                                    starts[i], high_watermarks[i]);
         if (stored >= 0 && stored != from[i])
-            rw_cli_note(c->cli, "%s, partition %d has no offset %lld: going on at %lld", t->name,
+            rw_cli_note(c->cli, "%s, partition %d has no offset %lld: continuing at %lld", t->name,
                         p[i], (long long)stored, (long long)from[i]);
     }
     return rc;
@@ -299,7 +299,7 @@ static int consume_next(struct consume *c)
         for (int i = 0; i < rw_consumer_count(c->consumer); i++)
             check_end(c, i);
         if (c->client.cluster->deadline_us <= rw_cluster_now(c->client.cluster))
-            return rw_client_fail(&c->client.err, RW_E_TIMEOUT, "the time limit passed");
+            return rw_client_fail(&c->client.err, RW_E_TIMEOUT, "timed out");
         return rw_cli_interrupted() ? RW_E_CANCELED : is_idle(c) ? confirm_idle(c) : RW_OK;
     }
     c->idle_us = 0;
@@ -316,7 +316,7 @@ static int consume_next(struct consume *c)
             return RW_E_CANCELED;
         if (c->client.cluster->deadline_us != INT64_MAX &&
             c->client.cluster->deadline_us <= rw_cluster_now(c->client.cluster))
-            return rw_client_fail(&c->client.err, RW_E_TIMEOUT, "the time limit passed");
+            return rw_client_fail(&c->client.err, RW_E_TIMEOUT, "timed out");
     }
     return RW_OK;
 }
@@ -348,11 +348,12 @@ static int read_alone(struct consume *c, const struct rw_name_list *topics)
     rw_progress_end(&c->progress);
     rw_cli_flush(c->cli);
     if (rc == RW_OK && c->records == 0 && c->is_held_back && c->limit != 0)
-        rw_cli_note(c->cli, "records wait behind an open transaction; rollway txn list shows it");
+        rw_cli_note(c->cli,
+                    "an open transaction is blocking further records; rollway txn list shows it");
     else if (rc == RW_OK && c->records == 0 && c->has_records && c->limit != 0)
-        rw_cli_note(c->cli, "no records there");
+        rw_cli_note(c->cli, "no records found");
     else if (rc == RW_OK && c->records == 0 && !c->has_records)
-        rw_cli_note(c->cli, "no records there; echo hello | rollway produce %s writes one",
+        rw_cli_note(c->cli, "no records found; echo hello | rollway produce %s writes one",
                     rw_cli_operand(c->cli, 0));
     return rc == RW_OK ? RW_EXIT_OK : rw_cli_client_fail(&c->client, rc);
 }
@@ -474,13 +475,13 @@ static int take_offset(struct consume *c, const char *offset)
 {
     struct rw_offset_range range;
     if (strcmp(offset, "stored") == 0 && !rw_cli_has(c->cli, "group"))
-        return rw_cli_usage(c->cli, "stored offsets belong to a group, and there is none");
+        return rw_cli_usage(c->cli, "stored offsets require a consumer group");
     if (strcmp(offset, "stored") == 0)
         offset = "start";
     if (!rw_parse_offsets(offset, rw_wall_ms(rw_os_env()->clock), &range))
         return rw_cli_usage(c->cli,
-                            "\"%s\" is no offset: start, end, :end, 47, +10, -10, 5:10, @-1h, "
-                            "@2026-01-31, @t1:t2",
+                            "\"%s\" is not a valid offset; examples: start, end, :end, 47, +10, "
+                            "-10, 5:10, @-1h, @2026-01-31, @t1:t2",
                             offset);
     if (strncmp(offset, "e@", 2) != 0)
         c->range.from = range.from;
@@ -502,7 +503,7 @@ static int take_options(struct consume *c)
     c->exit_at_end = rw_cli_has(c->cli, "exit");
     c->limit = rw_cli_int(c->cli, "num", -1);
     if (rw_cli_int(c->cli, "num", 0) < 0)
-        return rw_cli_usage(c->cli, "--num is a number of records: 0 or more");
+        return rw_cli_usage(c->cli, "--num must be a number of records: 0 or more");
     c->idle_limit_ms = rw_cli_int(c->cli, "idle-timeout", 0);
     if (rw_cli_int(c->cli, "idle-timeout", 1) <= 0)
         return rw_cli_usage(c->cli, "--idle-timeout must be more than 0");
@@ -550,35 +551,38 @@ static int run_consume(struct rw_cli *cli)
 static const struct rw_option options[] = {
     {"format", 'f', RW_OPT_STRING, "FORMAT", "how to print a record (default %v\\n), or json",
      "json"},
-    {"offset", 'o', RW_OPT_STRING, "OFFSET", "where to begin and end: see below (default start)",
+    {"offset", 'o', RW_OPT_STRING, "OFFSET", "offset range to read: see --help (default start)",
      "start|end|:end"},
-    {"exit", 'e', RW_OPT_FLAG, NULL, "exit at the end of what is there now", NULL},
+    {"exit", 'e', RW_OPT_FLAG, NULL, "exit at the current end of the partitions", NULL},
     {"num", 'n', RW_OPT_INT, "N", "exit after N records", NULL},
     {"idle-timeout", 0, RW_OPT_DURATION, "TIME",
-     "exit when all is read and nothing has come for this long", NULL},
+     "exit when all records are read and none has arrived for this long", NULL},
     {"null", 0, RW_OPT_STRING, "TEXT", "print this for a null key or value", NULL},
     {"partitions", 'p', RW_OPT_LIST, "LIST", "only these partitions, e.g. 0,2,5-7", NULL},
     {"group", 'g', RW_OPT_STRING, "GROUP", "read as a member of this consumer group", "group"},
-    {"instance-id", 0, RW_OPT_STRING, "ID", "with -g: keep the partitions over a restart", NULL},
+    {"instance-id", 0, RW_OPT_STRING, "ID",
+     "with -g: static membership, which keeps partitions across a restart", NULL},
     {"session-timeout", 0, RW_OPT_DURATION, "TIME",
-     "with -g: how long a dead member is waited for (default 15s)", NULL},
-    {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression, matched only once", NULL},
-    {"read-committed", 0, RW_OPT_FLAG, NULL, "no records of open or aborted transactions", NULL},
-    {"decode", 0, RW_OPT_OPTIONAL, "PART", "keys and values with a schema as JSON; or key, value",
+     "with -g: the group session timeout (default 15s)", NULL},
+    {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression, matched only at startup",
+     NULL},
+    {"read-committed", 0, RW_OPT_FLAG, NULL, "omit records of open or aborted transactions", NULL},
+    {"decode", 0, RW_OPT_OPTIONAL, "PART",
+     "decode schema-encoded keys and values to JSON; =key or =value decodes only that part",
      "key|value"},
-    {"meta-only", 0, RW_OPT_FLAG, NULL, "JSON with sizes instead of keys and values", NULL},
-    {"pretty-print", 0, RW_OPT_FLAG, NULL, "JSON over several lines", NULL},
+    {"meta-only", 0, RW_OPT_FLAG, NULL, "print JSON with sizes instead of keys and values", NULL},
+    {"pretty-print", 0, RW_OPT_FLAG, NULL, "print indented JSON", NULL},
     {"print-control-records", 0, RW_OPT_FLAG, NULL, "print transaction markers too", NULL},
-    {"kcat", 0, RW_OPT_FLAG, NULL, "read -f with kcat's letters: %s %S %T", NULL},
+    {"kcat", 0, RW_OPT_FLAG, NULL, "interpret -f with kcat's placeholders: %s %S %T", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
-    {"rollway consume greetings", "all records, then what comes"},
+    {"rollway consume greetings", "print all records, then wait for new ones"},
     {"rollway consume greetings -e -f '%t-%p@%o %k=%v\\n'",
      "with topic, partition, offset, key; then exit"},
-    {"rollway consume logs -o -10 -e", "the last ten of each partition"},
-    {"rollway consume logs -o @-1h --json", "the last hour and on, as JSON lines"},
-    {"rollway consume orders -g billing -e", "what group billing has not read yet"},
+    {"rollway consume logs -o -10 -e", "the last ten records of each partition"},
+    {"rollway consume logs -o @-1h --json", "start one hour ago, and print JSON lines"},
+    {"rollway consume orders -g billing -e", "the records that group billing has not read yet"},
     {"rollway consume orders --decode", "Avro, Protobuf or JSON Schema as JSON"},
     {NULL, NULL}};
 
@@ -591,45 +595,35 @@ const struct rw_command rw_cmd_consume = {
     .operands_max = -1,
     .summary = "print the records of topics",
     .text =
-        "Offsets (-o) for each partition:\n"
-        "\n"
-        "    start, end         the oldest record, what comes from now on\n"
-        "    :end               from the oldest to the end as it is now\n"
+        "Offsets (-o) for each partition:\n\n"
+        "    start, end         from the oldest record, or only new records\n"
+        "    :end               from the oldest to the current end\n"
         "    47, 47:            from offset 47\n"
         "    +10, -10           10 after the oldest, 10 before the end\n"
-        "    5:10, :10          from 5, or the oldest, up to 10 (without it)\n"
-        "    @t, @:t, @t1:t2    by time: from t, up to t, between\n"
-        "\n"
-        "With an end given, the command ends there or where the records end now. A time is in "
-        "milliseconds (13 digits) or seconds, a date (2026-01-31), RFC 3339, yesterday, or "
-        "before now (-48h). kcat's beginning, s@ms and e@ms are understood.\n"
-        "\n"
-        "With -g the partitions are shared with the group's other members, whatever their client. "
-        "Reading begins at the group's offsets, and at -o only where it has none; -e ends with "
-        "this member's partitions. What has been written to standard output is committed each "
-        "second, before a rebalance and at the end. After a kill, the last records come again.\n"
-        "\n"
-        "The format (-f) holds fields and text: %t topic, %p partition, %o offset, %k key, %v "
-        "value, %d "
-        "timestamp, %e leader epoch, %h{%k=%v } headers, %T %K %V lengths, %H number of headers, "
-        "%x %y "
-        "producer id and epoch, %a{compression}, %[ %| %] log start, last stable offset and high "
-        "watermark, %i records so far, %% a percent sign; \\t \\n \\r \\\\ \\xNN.\n"
-        "\n"
-        "In braces after a text: hex, base64, base64raw, json, unpack[>iqs]. After a number: "
-        "hex32, big32, "
-        "little64 and "
-        "so on, byte, bool; after %d also strftime[%F %T]. rollway-format(7) tells all of it.\n"
-        "\n"
+        "    5:10, :10          from 5, or the oldest, up to 10 (exclusive)\n"
+        "    @t, @:t, @t1:t2    by time: from t, up to t, between\n\n"
+        "If the range has an end, the command exits there or at the current end of the partition. "
+        "A time is Unix time in milliseconds (13 digits) or seconds, a date (2026-01-31), RFC "
+        "3339, yesterday, or a relative time (-48h). kcat's beginning, s@ms and e@ms are also "
+        "accepted.\n\n"
+        "With -g, the partitions are shared with the group's other members, whichever client they "
+        "use. Reading starts at the group's committed offsets, and -o applies only to partitions "
+        "without one. -e exits at the end of this member's partitions. The offsets of records "
+        "written to standard output are committed every second, before a rebalance and on exit. If "
+        "the command is killed, the last records are delivered again.\n\n"
+        "The format (-f) consists of fields and text: %t topic, %p partition, %o offset, %k key, "
+        "%v value, %d timestamp, %e leader epoch, %h{%k=%v } headers, %T %K %V lengths, %H number "
+        "of headers, %x %y producer id and epoch, %a{compression}, %[ %| %] log start, last stable "
+        "offset and high watermark, %i records so far, %% a percent sign; \\t \\n \\r \\\\ "
+        "\\xNN.\n\n"
+        "Modifiers follow a field in braces. Text fields accept hex, base64, base64raw, json and "
+        "unpack[>iqs]. Numeric fields accept hex32, big32, little64 and so on, byte and bool. %d "
+        "also accepts strftime[%F %T]. See rollway-format(7) for details.\n\n"
         "With --json each record is a line: topic, partition, offset, timestamp, timestamp_type, "
-        "key, "
-        "value, headers. Bytes that are not UTF-8 are {\"base64\":\"...\"}.\n"
-        "\n"
-        "With --decode, a key or value that names a schema of the registry is JSON in every "
-        "format. "
-        "--json then adds key_schema, value_schema, and what `produce -f json` needs for an exact "
-        "copy. One that does not decode is printed as it "
-        "is, "
+        "key, value, headers. Bytes that are not UTF-8 are {\"base64\":\"...\"}.\n\n"
+        "With --decode, a key or value that refers to a schema in the registry is printed as JSON "
+        "in every format. --json then adds key_schema, value_schema, and the fields that `produce "
+        "-f json` needs for an exact copy. Records that cannot be decoded are printed unchanged "
         "and counted on standard error; --json gives the reason in decode_error.",
     .options = options,
     .examples = examples,

@@ -10,7 +10,7 @@ static int run_dev(struct rw_cli *cli)
 static const struct rw_example examples[] = {
     {"rollway dev", "a broker on localhost:9092, data in ./rollway-data"},
     {"rollway dev --data /tmp/try --set listeners=PLAINTEXT://127.0.0.1:9192",
-     "elsewhere, on another port"},
+     "use another data directory and port"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_dev = {
@@ -18,9 +18,10 @@ const struct rw_command rw_cmd_dev = {
     .operands = "[FILE]",
     .operands_complete = "file",
     .operands_max = 1,
-    .summary = "run a broker for trying things out",
-    .text = "The same broker as `rollway server` with the defaults of a developer: data in "
-            "./rollway-data, listeners on localhost only, topics created when they are first used.",
+    .summary = "run a broker for local development",
+    .text =
+        "Runs the same broker as `rollway server`, with defaults for development: data is stored "
+        "in ./rollway-data, listeners bind to localhost only, and topics are created on first use.",
     .options = rw_server_options,
     .examples = examples,
     .local = true,

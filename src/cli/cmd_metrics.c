@@ -34,7 +34,8 @@ static int run_scrape(struct rw_cli *cli)
 
 static const struct rw_example dashboard_examples[] = {
     {"rollway metrics dashboard > rollway.json", "a file for Grafana: Dashboards, New, Import"},
-    {"rollway metrics dashboard logger", "the one for programs that log with librollway-logger"},
+    {"rollway metrics dashboard logger",
+     "the dashboard for programs that log with librollway-logger"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_metrics_dashboard = {
@@ -43,9 +44,8 @@ const struct rw_command rw_cmd_metrics_dashboard = {
     .operands_complete = "broker|logger",
     .operands_max = 1,
     .summary = "print a dashboard for Grafana",
-    .text = "Any Prometheus that scrapes the brokers will do: the dashboard asks for the data "
-            "source, the "
-            "brokers and the topics.",
+    .text = "The dashboard works with any Prometheus server that scrapes the brokers. It has "
+            "selectors for the data source, the brokers and the topics.",
     .examples = dashboard_examples,
     .local = true,
     .run = run_dashboard,
@@ -58,7 +58,8 @@ static const struct rw_example alerts_examples[] = {
 const struct rw_command rw_cmd_metrics_alerts = {
     .name = "metrics alerts",
     .summary = "print alert rules for Prometheus",
-    .text = "For brokers and for programs that log with librollway-logger. Each says what to do.",
+    .text = "The rules cover brokers and programs that log with librollway-logger. Each alert "
+            "describes how to respond.",
     .examples = alerts_examples,
     .local = true,
     .prints_text = true,
@@ -72,9 +73,9 @@ static const struct rw_example scrape_examples[] = {
 const struct rw_command rw_cmd_metrics_scrape = {
     .name = "metrics scrape",
     .summary = "print a configuration for Prometheus that scrapes a broker on this machine",
-    .text = "It wants the alert rules beside it, as rollway-alerts.yml. In a configuration that is "
-            "there already, "
-            "its scrape_configs is what counts.",
+    .text =
+        "The configuration expects the alert rules in rollway-alerts.yml in the same directory. To "
+        "extend an existing Prometheus configuration, copy the scrape_configs section.",
     .examples = scrape_examples,
     .local = true,
     .prints_text = true,

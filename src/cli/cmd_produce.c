@@ -148,7 +148,7 @@ static int read_more_input(struct produce *p, struct input *in)
     rw_buf_consume(&in->buf, in->at);
     in->at = 0;
     if (in->buf.n >= RECORD_MAX)
-        return rw_client_fail(&p->client.err, RW_E_TOO_BIG, "%s: a record of more than 128 MiB",
+        return rw_client_fail(&p->client.err, RW_E_TOO_BIG, "%s: a record is larger than 128 MiB",
                               in->name);
     if (!rw_buf_reserve(&in->buf, in->buf.n > READ_SIZE ? in->buf.n : READ_SIZE))
         return rw_client_no_memory(&p->client.err);
@@ -200,7 +200,7 @@ static int encode(struct produce *p, const struct input *from, const struct rw_d
     rw_client_fail(&p->client.err, rc, "%s: %s %lld: %s", from->name, has_lines ? "line" : "record",
                    (long long)from->taken + 1, err.text);
     rw_client_hint(&p->client.err,
-                   "the records before it were sent (%" PRId64 "), and none behind it", p->records);
+                   "the records before it were sent (%" PRId64 "), and none after it", p->records);
     return rc;
 }
 
@@ -306,7 +306,8 @@ static void warn_of_windows_text(struct produce *p, const char *name, struct rw_
     if (line.n < 2 || rw_cli_has(p->cli, "format"))
         return;
     if (line.p[0] >= 0xfe && rw_encoding_of(line, true) != RW_ENCODING_BYTES)
-        rw_cli_note(p->cli, "%s looks like UTF-16 and is not converted; iconv does that", name);
+        rw_cli_note(p->cli, "%s looks like UTF-16 and is not converted; convert it with iconv",
+                    name);
     if (line.n >= 3 && memcmp(line.p, "\xef\xbb\xbf", 3) == 0)
         rw_cli_note(p->cli, "%s: its byte order mark is part of the first record", name);
     if (memcmp(line.p + line.n - 2, "\r\n", 2) == 0 && !rw_cli_has(p->cli, "delimiter"))
@@ -321,7 +322,7 @@ static void warn_of_windows_text(struct produce *p, const char *name, struct rw_
         (memchr("\r\n", line.p[1], 2) || (line.n > 2 && !memcmp(line.p, "[{\"", 3))))
         rw_cli_note(p->cli,
                     "%s looks like a JSON array; rollway pipe - --parse auto --to-topic TOPIC "
-                    "makes a record of each object",
+                    "writes each object as a record",
                     name);
 }
 
@@ -345,7 +346,7 @@ static int produce_one(struct produce *p, struct input *in, int *ret_got)
     if (*ret_got == RW_E_SHORT || *ret_got == 0)
         return RW_OK;
     if (*ret_got < 0)
-        return rw_client_fail(&p->client.err, *ret_got, "%s: %s %lld does not fit the format",
+        return rw_client_fail(&p->client.err, *ret_got, "%s: %s %lld does not match the format",
                               in->name, rw_format_reads_lines(p->format) ? "line" : "record",
                               (long long)in->taken + 1);
     if (in->taken == 0 && !p->encoder.value.schema)
@@ -436,8 +437,9 @@ static int take_headers(struct produce *p)
         const char *split = strpbrk(h, ":=");
         if (!split || split == h || i == HEADERS_MAX)
             return rw_cli_usage(p->cli,
-                                i == HEADERS_MAX ? "too many headers, at \"%s\""
-                                                 : "a header is written key:value, not \"%s\"",
+                                i == HEADERS_MAX
+                                    ? "too many headers, at \"%s\""
+                                    : "a header must have the form key:value, not \"%s\"",
                                 h);
         p->headers[p->n_headers++] = (struct rw_record_header){
             {h, (int32_t)(split - h)}, rw_slice(split + 1, strlen(split + 1))};
@@ -446,7 +448,7 @@ static int take_headers(struct produce *p)
              rw_str_eq(name, rw_framed_header_name(RW_RECORD_VALUE))) ||
             (rw_cli_has(p->cli, "key-schema") &&
              rw_str_eq(name, rw_framed_header_name(RW_RECORD_KEY))))
-            return rw_cli_usage(p->cli, "the header \"%s\" would name a second schema", h);
+            return rw_cli_usage(p->cli, "the header \"%s\" would specify a second schema", h);
         int64_t ms;
         const enum rw_share_header kind = rw_share_read_header(&p->headers[p->n_headers - 1], &ms);
         if (kind == RW_SHARE_HEADER_DOUBTFUL_DELAY)
@@ -469,7 +471,7 @@ static int delimiters_format(struct produce *p, char text[512], size_t *ret_valu
                            rw_cli_string(p->cli, "delimiter", "\\n")};
     size_t n = 0;
     if (key && !*key)
-        return rw_cli_usage(p->cli, "the delimiter of keys can not be empty");
+        return rw_cli_usage(p->cli, "the key delimiter cannot be empty");
     for (int i = 0; i < 4; i++) {
         if (i == 2)
             *ret_value_at = n;
@@ -502,7 +504,7 @@ static int take_format(struct produce *p)
     int rc = RW_OK;
     p->json = f && strcmp(f, "json") == 0;
     if (f && (keys || rw_cli_has(p->cli, "delimiter")))
-        return rw_cli_usage(p->cli, "-f says all that -K and -D say: give one of them");
+        return rw_cli_usage(p->cli, "-f cannot be combined with -K or -D");
     if (!f && delimiters_format(p, text, &value_at) != RW_EXIT_OK)
         return RW_EXIT_USAGE;
     if (!p->json)
@@ -527,7 +529,7 @@ static int take_options(struct produce *p, struct rw_producer_options *o)
         return rw_cli_usage(p->cli, "give --partition or --partitioner, not both");
     if (partitioner && !rw_partitioner_choose(o, partitioner))
         return rw_cli_usage(p->cli,
-                            "--partitioner is murmur2_random (Java), consistent_random "
+                            "--partitioner must be murmur2_random (Java), consistent_random "
                             "(librdkafka) or fnv1a_random (Sarama), not \"%s\"",
                             partitioner);
     if (!rw_codec_parse(codec, &o->codec))
@@ -535,7 +537,7 @@ static int take_options(struct produce *p, struct rw_producer_options *o)
                             codec);
     if (strcmp(acks, "all") != 0 && strcmp(acks, "-1") != 0 && strcmp(acks, "0") != 0 &&
         strcmp(acks, "1") != 0)
-        return rw_cli_usage(p->cli, "--acks is all (-1), 1 or 0, not \"%s\"", acks);
+        return rw_cli_usage(p->cli, "--acks must be all (-1), 1 or 0, not \"%s\"", acks);
     o->acks = acks[0] == '0' ? 0 : acks[0] == '1' ? 1 : -1;
     o->delivery_timeout_us = rw_cli_int(p->cli, "delivery-timeout", 120000) * 1000;
     o->linger_us = rw_cli_int(p->cli, "linger", 5) * 1000;
@@ -547,7 +549,7 @@ static int take_options(struct produce *p, struct rw_producer_options *o)
     p->tombstones = rw_cli_has(p->cli, "tombstone");
     p->topic = rw_cli_operand(p->cli, 0);
     if (rw_cli_int(p->cli, "batch-size", 1) < 1 || rw_cli_int(p->cli, "batch-size", 1) > 1 << 29)
-        return rw_cli_usage(p->cli, "--batch-size is between 1 and 512MiB");
+        return rw_cli_usage(p->cli, "--batch-size must be between 1 and 512MiB");
     int rc = take_headers(p);
     return rc == RW_EXIT_OK ? take_format(p) : rc;
 }
@@ -660,38 +662,39 @@ static int run_produce(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"format", 'f', RW_OPT_STRING, "FORMAT", "how records are written in the input (default %v\\n)",
-     NULL},
+    {"format", 'f', RW_OPT_STRING, "FORMAT", "input format (default %v\\n)", NULL},
     {"output", 'o', RW_OPT_STRING, "FORMAT",
      "print each record that was written, e.g. '%t-%p@%o\\n'", NULL},
-    {"key", 'k', RW_OPT_STRING, "KEY", "the key of every record that comes without one", NULL},
+    {"key", 'k', RW_OPT_STRING, "KEY", "the key for records that have none", NULL},
     {"header", 'H', RW_OPT_LIST, "KEY:VALUE", "a header for every record; may be repeated", NULL},
     {"partition", 'p', RW_OPT_INT, "N", "write to this partition (default: by key, else any)",
      NULL},
-    {"partitioner", 0, RW_OPT_STRING, "NAME", "how a key chooses its partition: see below",
+    {"partitioner", 0, RW_OPT_STRING, "NAME", "how keys are mapped to partitions: see --help",
      RW_PARTITIONER_NAMES},
     {"compression", 'z', RW_OPT_STRING, "CODEC", "none, gzip, snappy, lz4 or zstd (default none)",
      "none|gzip|snappy|lz4|zstd"},
     {"acks", 0, RW_OPT_STRING, "N",
      "wait for all in-sync replicas (all, -1), the leader (1), none (0)", "all|1|0"},
-    {"tombstone", 'Z', RW_OPT_FLAG, NULL, "an empty value is null: a tombstone", NULL},
-    {"key-delimiter", 'K', RW_OPT_STRING, "TEXT", "what separates the key from the value", NULL},
-    {"delimiter", 'D', RW_OPT_STRING, "TEXT", "what separates records (default \\n)", NULL},
-    {"schema", 0, RW_OPT_STRING, "VERSION", "encode JSON values by this version, or latest",
-     "latest"},
-    {"subject", 0, RW_OPT_STRING, "SUBJECT", "where that version is (default TOPIC-value)", NULL},
-    {"message", 0, RW_OPT_STRING, "NAME", "Protobuf's message (default: the first)", NULL},
-    {"key-schema", 0, RW_OPT_STRING, "VERSION", "as --schema, for keys", "latest"},
-    {"key-subject", 0, RW_OPT_STRING, "SUBJECT", "as --subject (default TOPIC-key)", NULL},
-    {"key-message", 0, RW_OPT_STRING, "NAME", "as --message", NULL},
-    {"kcat", 0, RW_OPT_FLAG, NULL, "read -f with kcat's letters: %s %S %T", NULL},
+    {"tombstone", 'Z', RW_OPT_FLAG, NULL, "write empty values as null (tombstones)", NULL},
+    {"key-delimiter", 'K', RW_OPT_STRING, "TEXT", "the delimiter between key and value", NULL},
+    {"delimiter", 'D', RW_OPT_STRING, "TEXT", "the delimiter between records (default \\n)", NULL},
+    {"schema", 0, RW_OPT_STRING, "VERSION",
+     "encode JSON values with this schema version, or latest", "latest"},
+    {"subject", 0, RW_OPT_STRING, "SUBJECT",
+     "the subject of the value schema (default TOPIC-value)", NULL},
+    {"message", 0, RW_OPT_STRING, "NAME", "the Protobuf message type (default: the first)", NULL},
+    {"key-schema", 0, RW_OPT_STRING, "VERSION", "like --schema, for keys", "latest"},
+    {"key-subject", 0, RW_OPT_STRING, "SUBJECT", "like --subject, for keys (default TOPIC-key)",
+     NULL},
+    {"key-message", 0, RW_OPT_STRING, "NAME", "like --message, for keys", NULL},
+    {"kcat", 0, RW_OPT_FLAG, NULL, "interpret -f with kcat's placeholders: %s %S %T", NULL},
     {"whole-files", 0, RW_OPT_FLAG, NULL, "each file is one record", NULL},
     {"linger", 0, RW_OPT_DURATION, "TIME", "wait this long for a batch to fill (default 5ms)",
      NULL},
     {"batch-size", 0, RW_OPT_BYTES, "SIZE", "send a batch when it is this large (default 256KiB)",
      NULL},
     {"delivery-timeout", 0, RW_OPT_DURATION, "TIME",
-     "give a record up after this time (default 2m)", NULL},
+     "fail a record that is not delivered within this time (default 2m)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
@@ -699,7 +702,7 @@ static const struct rw_example examples[] = {
     {"rollway produce logs /var/log/syslog -z zstd", "a record per line of a file, compressed"},
     {"echo 'user7:login' | rollway produce events -K :", "key and value"},
     {"rollway produce raw -f '%K{big32}%V{big32}%k%v' < dump", "binary input with lengths"},
-    {"rollway produce orders orders.jsonl --schema latest", "JSON as Avro or Protobuf"},
+    {"rollway produce orders orders.jsonl --schema latest", "encode JSON as Avro or Protobuf"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_produce = {
@@ -710,40 +713,31 @@ const struct rw_command rw_cmd_produce = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "write records to a topic, from standard input or files",
-    .text =
-        "Every line of input is a record, unless -f, -K or -D say otherwise. The topic is created "
-        "when the "
-        "broker does so. Records are written idempotently: a retry neither loses, repeats nor "
-        "reorders "
-        "them. The exit code is 0 only when every record was acknowledged. After a signal, what "
-        "was read is still delivered, until nothing has been acknowledged for 5 s.\n"
-        "\n"
-        "The format of -f holds fields and the text between them: %k key, %v value, %t topic, %p "
-        "partition, "
-        "%d timestamp in milliseconds, %h{...} headers with %k and %v inside, %% a percent sign; "
-        "\\t \\n \\r \\\\ \\xNN as usual. %K, %V and %T are lengths, %H the number of headers; in "
-        "braces "
-        "big8 to big64 and little8 to little64 make numbers binary, hex and base64 decode text.\n"
-        "\n"
-        "    %k %v\\n               key, blank, value, one record a line\n"
-        "    %h{%k=%v;}%v\\n        one header before the value\n"
-        "    %V{big32}%v           length and value, binary\n"
-        "    json                  lines of rollway consume --json or kcat -J\n"
-        "\n"
-        "Clients hash keys differently. An update or tombstone must use the --partitioner of the "
-        "client that wrote the key:\n"
-        "\n"
-        "    murmur2_random        Java's client (the default)\n"
-        "    consistent_random     librdkafka, kcat, confluent-kafka\n"
-        "    fnv1a_random          Sarama\n"
-        "\n"
-        "With --schema each value is JSON, and is written in the format of a schema in the "
-        "registry, behind its id. Blank lines are skipped, unless -Z makes tombstones of them. The "
-        "first line that does not fit is named, and ends the command.\n"
-        "\n"
-        "With --json a line is printed for each batch that was acknowledged: topic, partition, "
-        "base_offset "
-        "and count.",
+    .text = "Each input line is a record, unless -f, -K or -D specifies another format. A missing "
+            "topic is created if the broker creates topics automatically. The producer is "
+            "idempotent, so retries do not lose, duplicate or reorder records. The exit status is "
+            "0 only if every record was acknowledged. After a signal, the command still delivers "
+            "the input it has read, and gives up after 5 s without an acknowledgement.\n\n"
+            "The format of -f consists of fields and the text between them: %k key, %v value, %t "
+            "topic, %p partition, %d timestamp in milliseconds, %h{...} headers with %k and %v "
+            "inside, %% a percent sign; \\t \\n \\r \\\\ \\xNN as usual. %K, %V and %T are "
+            "lengths, %H the number of headers; in braces big8 to big64 and little8 to little64 "
+            "make numbers binary, hex and base64 decode text.\n\n"
+            "    %k %v\\n               key, space, value; one record per line\n"
+            "    %h{%k=%v;}%v\\n        one header before the value\n"
+            "    %V{big32}%v           length and value, binary\n"
+            "    json                  lines of rollway consume --json or kcat -J\n\n"
+            "Clients hash keys differently. An update or tombstone must use the --partitioner of "
+            "the client that wrote the key:\n\n"
+            "    murmur2_random        Java's client (the default)\n"
+            "    consistent_random     librdkafka, kcat, confluent-kafka\n"
+            "    fnv1a_random          Sarama\n\n"
+            "With --schema, each input value is JSON. It is encoded with a schema from the "
+            "registry and prefixed with the schema id. Blank lines are skipped, unless -Z turns "
+            "them into tombstones. The command reports the first line that does not match the "
+            "schema, and exits.\n\n"
+            "With --json a line is printed for each batch that was acknowledged: topic, partition, "
+            "base_offset and count.",
     .options = options,
     .examples = examples,
     .run = run_produce,

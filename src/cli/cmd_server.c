@@ -9,8 +9,9 @@ static int run_server(struct rw_cli *cli)
 
 static const struct rw_example examples[] = {
     {"rollway server /etc/rollway/server.properties", "with a configuration file"},
-    {"rollway server --set listeners=PLAINTEXT://:9192 --data /srv/rollway", "without one"},
-    {"rollway server --config FILE --check-config", "which value comes from where"},
+    {"rollway server --set listeners=PLAINTEXT://:9192 --data /srv/rollway",
+     "without a configuration file"},
+    {"rollway server --config FILE --check-config", "show each setting's value and source"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_server = {
@@ -19,17 +20,15 @@ const struct rw_command rw_cmd_server = {
     .operands_complete = "file",
     .operands_max = 1,
     .summary = "run a broker",
-    .text =
-        "Runs a broker until SIGTERM or SIGINT. Keys have the names of Apache Kafka; they come "
-        "from a file (FILE or --config), from the environment (ROLLWAY_LISTENERS is listeners, "
-        "KAFKA_ names count too) and from --set, the later winning. Without any, data lies in "
-        "/var/lib/rollway and clients are served on port 9092.\n"
-        "\n"
-        "The first SIGTERM or SIGINT lets requests in flight finish, flushes and closes the "
-        "data; a second one ends the process at once, and the next start recovers. SIGHUP reads "
-        "again what can change while the broker runs.\n"
-        "\n"
-        "GET /metrics, /livez and /readyz are served on rollway.http.listen.",
+    .text = "Runs a broker until SIGTERM or SIGINT. Settings use Apache Kafka's names. They are "
+            "read from a file (FILE or --config), then from the environment, then from --set, and "
+            "later sources override earlier ones. For example, ROLLWAY_LISTENERS sets listeners; "
+            "the KAFKA_ prefix also works. By default, data is stored in /var/lib/rollway and "
+            "clients connect to port 9092.\n\n"
+            "On the first SIGTERM or SIGINT, the broker finishes requests in flight, then flushes "
+            "and closes its logs. A second signal ends the process immediately, and the next start "
+            "runs crash recovery. SIGHUP reloads the settings that can change at run time.\n\n"
+            "GET /metrics, /livez and /readyz are served on rollway.http.listen.",
     .options = rw_server_options,
     .examples = examples,
     .local = true,

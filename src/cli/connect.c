@@ -16,7 +16,7 @@ int rw_cli_wide(struct rw_cli *cli, bool *ret_wide)
     *ret_wide = strcmp(format, "wide") == 0;
     if (*ret_wide || !rw_cli_has(cli, "output"))
         return RW_EXIT_OK;
-    return rw_cli_usage(cli, "--output is wide, not '%s'; there are --json and --plain, too",
+    return rw_cli_usage(cli, "--output must be wide, not '%s'; see also --json and --plain",
                         format);
 }
 
@@ -54,7 +54,7 @@ static int make_cluster(struct rw_cli_client *c, int64_t timeout_ms)
     o.connect_timeout_us = rw_cli_int(cli, "connect-timeout", o.connect_timeout_us / 1000) * 1000;
     timeout_ms = rw_cli_int(cli, "timeout", timeout_ms);
     if (o.connect_timeout_us <= 0 || timeout_ms < 0)
-        return rw_cli_usage(cli, "a time limit must be more than 0");
+        return rw_cli_usage(cli, "a timeout must be more than 0");
     if (rw_cluster_check_addresses(o.brokers, &c->err) != RW_OK)
         return rw_cli_fail(cli, RW_EXIT_USAGE, c->err.hint[0] ? c->err.hint : NULL, "%s",
                            c->err.text);

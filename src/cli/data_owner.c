@@ -36,10 +36,10 @@ static void hint_at_parent(const char *dir, char *copy, struct rw_buf *out)
         return;
     name_owner(parent, &status, out);
     if (access(parent, X_OK) == 0)
-        rw_buf_printf(out, "make the folder by `install -d -o %u -g %u %s`", getuid(), getgid(),
-                      dir);
+        rw_buf_printf(out, "create the directory with `install -d -o %u -g %u %s`", getuid(),
+                      getgid(), dir);
     else
-        rw_buf_printf(out, "let it pass by `chmod a+x %s`", parent);
+        rw_buf_printf(out, "allow access with `chmod a+x %s`", parent);
     rw_buf_add_str(out, " (for a container, on the host), or choose another with --data DIR");
 }
 
@@ -51,8 +51,8 @@ static void hint_at_file(const char *dir, const char *path, const struct stat *s
         rw_buf_printf(out, "run `chmod -R u+rwX %s`", dir);
     else
         rw_buf_printf(out,
-                      "run `chown -R %u:%u %s` (for a container, on the host's folder), or start "
-                      "as the owner (for a container, with --user %u:%u)",
+                      "run `chown -R %u:%u %s` (for a container, on the host's directory), or "
+                      "start as the owner (for a container, with --user %u:%u)",
                       getuid(), getgid(), dir, status->st_uid, status->st_gid);
 }
 

@@ -45,7 +45,7 @@ static int show_group(struct rw_cli *cli)
     if (rw_cli_json(cli)) {
         char hint[96];
         snprintf(hint, sizeof(hint), "rollway %s -h lists them", cli->parsed.group);
-        return rw_cli_fail(cli, RW_EXIT_USAGE, hint, "which command of rollway %s?",
+        return rw_cli_fail(cli, RW_EXIT_USAGE, hint, "rollway %s needs a subcommand",
                            cli->parsed.group);
     }
     struct rw_buf text;

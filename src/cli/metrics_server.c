@@ -113,7 +113,7 @@ int rw_metrics_server_open(struct rw_cli *cli, const char *address,
     const char *rest = address, *colon = strrchr(address, ':');
     int fd = -1;
     if (!colon || strchr(colon, ']') || rw_cluster_next_address(&rest, host, &port, NULL) || *rest)
-        return rw_cli_usage(cli, "--metrics looks like 127.0.0.1:9645, not \"%s\"", address);
+        return rw_cli_usage(cli, "--metrics must look like 127.0.0.1:9645, not \"%s\"", address);
     const char *why = listen_at(host, port, &fd);
     if (why)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "--metrics: %s: %s", address, why);

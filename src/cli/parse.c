@@ -20,8 +20,8 @@
 const struct rw_option rw_global_options[] = {
     {"json", 0, RW_OPT_FLAG, NULL, "print JSON: one document, or one per line for streams", NULL},
     {"plain", 0, RW_OPT_FLAG, NULL, "print tables tab separated, without a heading", NULL},
-    {"quiet", 'q', RW_OPT_FLAG, NULL, "print no remarks and no progress on standard error", NULL},
-    {"verbose", 'v', RW_OPT_FLAG, NULL, "tell on standard error what is being done", NULL},
+    {"quiet", 'q', RW_OPT_FLAG, NULL, "print no notes or progress on standard error", NULL},
+    {"verbose", 'v', RW_OPT_FLAG, NULL, "report each step on standard error", NULL},
     {"color", 0, RW_OPT_STRING, "WHEN", "colour the output: auto, always, never (default auto)",
      "auto|always|never"},
     {"help", 'h', RW_OPT_FLAG, NULL, "show help; -h is the short form", NULL},
@@ -29,9 +29,10 @@ const struct rw_option rw_global_options[] = {
 
 const struct rw_option rw_connection_options[] = {
     {"brokers", 'b', RW_OPT_STRING, "HOST:PORT,...",
-     "first brokers to ask (default $ROLLWAY_BROKERS or 127.0.0.1:9092)", NULL},
+     "bootstrap brokers (default $ROLLWAY_BROKERS or 127.0.0.1:9092)", NULL},
     {"command-config", 0, RW_OPT_STRING, "FILE",
-     "Kafka client properties: TLS, login (default $ROLLWAY_COMMAND_CONFIG)", "file"},
+     "Kafka client properties for TLS and authentication (default $ROLLWAY_COMMAND_CONFIG)",
+     "file"},
     {"timeout", 0, RW_OPT_DURATION, "TIME", "give up after this time (default 30s, streams: never)",
      NULL},
     {"connect-timeout", 0, RW_OPT_DURATION, "TIME",
@@ -243,17 +244,17 @@ static void take_value(struct parse *p, const struct rw_option *o, const char *t
     switch (o->kind) {
     case RW_OPT_INT:
         if (!rw_units_parse_int(rw_str(text), &v.number))
-            wrong(p, NULL, "--%s wants a whole number, not \"%s\"", o->name, said);
+            wrong(p, NULL, "--%s needs a whole number, not \"%s\"", o->name, said);
         break;
     case RW_OPT_DURATION:
         v.reading = rw_typed_span(rw_str(text), RW_SPAN_MS, &v.number);
         if (v.reading == RW_TYPED_UNREADABLE)
-            wrong(p, "for example 500ms, 30s, 5m, 12h, 7d", "--%s wants a time span, not \"%s\"",
+            wrong(p, "for example 500ms, 30s, 5m, 12h, 7d", "--%s needs a duration, not \"%s\"",
                   o->name, said);
         break;
     case RW_OPT_BYTES:
         if (!rw_units_parse_bytes(rw_str(text), &v.number))
-            wrong(p, "for example 512, 64KiB, 1GiB", "--%s wants a size, not \"%s\"", o->name,
+            wrong(p, "for example 512, 64KiB, 1GiB", "--%s needs a size, not \"%s\"", o->name,
                   said);
         break;
     case RW_OPT_FLAG:
@@ -461,9 +462,9 @@ static void check_conflicts(struct parse *p)
             colour = v->text;
     }
     if (json && plain)
-        wrong(p, NULL, "--json and --plain exclude each other");
+        wrong(p, NULL, "--json and --plain are mutually exclusive");
     if (colour && strcmp(colour, "auto") && strcmp(colour, "always") && strcmp(colour, "never"))
-        wrong(p, NULL, "--color wants auto, always or never, not \"%s\"", colour);
+        wrong(p, NULL, "--color must be auto, always or never, not \"%s\"", colour);
 }
 
 static size_t letters_total(int argc, char **argv)

@@ -33,7 +33,7 @@ static int find_module(char *ret_path, size_t size, struct rw_err *ret_err)
             return RW_OK;
     return rw_err_set(ret_err, RW_E_UNSUPPORTED,
                       "Protobuf needs the module " MODULE ", which is not in %s/" INSTALLED
-                      "; it is built only where a C++ compiler and libprotobuf 3 are",
+                      "; building it requires a C++ compiler and libprotobuf 3",
                       folder);
 }
 
@@ -46,11 +46,11 @@ static int open_module(struct rw_err *ret_err)
     void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
     const struct rw_proto_module *found = library ? dlsym(library, "rw_libprotobuf") : NULL;
     if (!found)
-        return rw_err_set(ret_err, RW_E_UNSUPPORTED, "the module for Protobuf does not load: %s",
+        return rw_err_set(ret_err, RW_E_UNSUPPORTED, "cannot load the Protobuf module: %s",
                           dlerror());
     if (strcmp(found->version, ROLLWAY_VERSION) != 0)
         return rw_err_set(ret_err, RW_E_UNSUPPORTED,
-                          "the module for Protobuf is of Rollway %s, but " ROLLWAY_VERSION
+                          "the Protobuf module is from Rollway %s, but " ROLLWAY_VERSION
                           " is running: restart it after an upgrade",
                           found->version);
     module = found;

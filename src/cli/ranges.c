@@ -67,7 +67,7 @@ int rw_cli_partitions(struct rw_cli *cli, struct rw_int_list *list)
     for (int i = 0; i < rw_cli_count(cli, "partitions"); i++) {
         const char *text = rw_cli_list(cli, "partitions", i);
         if (!rw_parse_partitions(text, list))
-            return rw_cli_usage(cli, "\"%s\" is no list of partitions: 0,2,5-7", text);
+            return rw_cli_usage(cli, "\"%s\" is not a list of partitions, such as 0,2,5-7", text);
     }
     return RW_EXIT_OK;
 }
@@ -106,7 +106,7 @@ static int compile(struct rw_cli_client *c, const char *text, struct rw_regex **
     char why[RW_REGEX_WHY];
     return rw_regex_new(text, strlen(text), RW_REGEX_WHOLE, ret, why) == RW_OK
                ? RW_EXIT_OK
-               : rw_cli_usage(c->cli, "\"%s\" is no regular expression: %s", text, why);
+               : rw_cli_usage(c->cli, "\"%s\" is not a valid regular expression: %s", text, why);
 }
 
 /* All topics of the cache that match; `expression` NULL: all. */

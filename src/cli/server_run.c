@@ -72,14 +72,15 @@ struct running {
 
 const struct rw_option rw_server_options[] = {
     {"config", 'c', RW_OPT_STRING, "FILE", "read this properties file", "file"},
-    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set one key; wins over file and environment", NULL},
-    {"data", 'd', RW_OPT_STRING, "DIR", "keep the data here (the key log.dirs)", "dir"},
+    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set one key, overriding the file and the environment",
+     NULL},
+    {"data", 'd', RW_OPT_STRING, "DIR", "the data directory (sets log.dirs)", "dir"},
     {"check-config", 0, RW_OPT_FLAG, NULL,
      "check the settings and the data, print each value and its source, then exit", NULL},
     {"strict", 0, RW_OPT_FLAG, NULL, "unknown keys are errors, as with --check-config", NULL},
     {"log-format", 0, RW_OPT_STRING, "FORMAT", "text, logfmt or json", "text|logfmt|json"},
     {"log-level", 0, RW_OPT_STRING, "LEVEL",
-     "trace, debug, info, warn or error; also by logger: conn=debug,info", NULL},
+     "trace, debug, info, warn or error; or per logger: conn=debug,info", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static int set_option(const struct running *r, struct rw_config *config, const char *option,
@@ -231,7 +232,8 @@ static int check_data(const struct running *r)
                                    rw_path_join(&lock, dir, RW_LOCK_NAME, NULL) ? dir : lock.s};
     for (size_t i = 0; i < RW_COUNT(written); i++)
         if (access(written[i], W_OK) != 0 && (errno == EACCES || errno == EROFS)) {
-            rw_cli_note(r->cli, "a start by this user would fail: %s is not writable", written[i]);
+            rw_cli_note(r->cli, "the broker would fail to start as this user: %s is not writable",
+                        written[i]);
             break;
         }
     return code ? rw_cli_fail(r->cli, RW_EXIT_USAGE, NULL, "%s", err.text) : RW_EXIT_OK;
@@ -245,8 +247,8 @@ static int check_config(struct running *r)
         return rw_cli_fail(r->cli, RW_EXIT_USAGE, NULL, "%s", err.text);
     const int refusal = rw_check_stores(r->cli, &r->env, r->config, gates, &err);
     if (rw_gates_shut_syslog(gates, r->config))
-        rw_cli_note(r->cli, "every syslog message would be dropped: this node asks for logins, and "
-                            "rollway.syslog.user is not set");
+        rw_cli_note(r->cli, "every syslog message would be dropped: this node requires "
+                            "authentication, and rollway.syslog.user is not set");
     rw_gates_free(gates);
     if (refusal)
         return rw_cli_fail(r->cli, RW_EXIT_USAGE, NULL, "%s", err.text);
@@ -481,7 +483,7 @@ static int make_loops(struct running *r, struct rw_err *err)
         r->n_front_loops = rw_config_threads(r->config, RW_THREADS_FRONT_SHARDS);
     for (int i = 0; i < n + r->n_front_loops; i++, r->n_loops++)
         if (rw_os_loop_new(r->env.clock, &r->loops[i]) != RW_OK)
-            return rw_err_set(err, RW_E_LIMIT, "cannot make an event loop (open files limit?)");
+            return rw_err_set(err, RW_E_LIMIT, "cannot create an event loop (open files limit?)");
     return RW_OK;
 }
 
@@ -634,8 +636,8 @@ static const char *hint_for(int code)
     case RW_E_LOCKED:
         return "another broker uses this data directory; choose another with --data DIR";
     case RW_E_PERM:
-        return "run as a user who may do that, or choose another place: --data DIR, --set "
-               "listeners=PLAINTEXT://HOST:PORT";
+        return "run as a user with the required permissions, or choose another directory or port: "
+               "--data DIR, --set listeners=PLAINTEXT://HOST:PORT";
     case RW_E_INVAL:
         return "--check-config shows every value and where it comes from";
     default:
@@ -646,7 +648,8 @@ static const char *hint_for(int code)
 int rw_server_run(struct rw_cli *cli, enum rw_config_profile profile)
 {
     if (rw_cli_operand_count(cli) && rw_cli_has(cli, "config"))
-        return rw_cli_usage(cli, "one configuration file, not two: \"%s\"", rw_cli_operand(cli, 0));
+        return rw_cli_usage(cli, "only one configuration file is allowed: \"%s\"",
+                            rw_cli_operand(cli, 0));
     struct running *r = rw_zalloc(sizeof(*r));
     if (!r)
         return rw_cli_out_of_memory(cli);

@@ -19,7 +19,7 @@ int rw_cli_time(struct rw_cli *cli, const char *option, enum rw_point_use use, i
     const enum rw_typed reading =
         rw_typed_point(rw_str(text), use, rw_wall_ms(rw_os_env()->clock), &point);
     if (reading == RW_TYPED_UNREADABLE)
-        return rw_cli_usage(cli, "--%s is a time such as 2026-11-22T10:00 or -48h, not '%s'",
+        return rw_cli_usage(cli, "--%s must be a time such as 2026-11-22T10:00 or -48h, not '%s'",
                             option, text);
     if (reading == RW_TYPED_LIKELY_MONTHS)
         return rw_cli_usage(cli, "--%s %s: " RW_TYPED_WARNING, option, text);

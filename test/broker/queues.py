@@ -289,7 +289,7 @@ def _():
         replay = ("dlq", "replay", "t.dlq", "--again", "--brokers", f"127.0.0.1:{relay.port}")
         replay += ("--progress", b.dir + "/p")
         b.run(*replay, warns="cannot read retention.ms of t")
-        b.run(*replay, "--remove", warns="all records get the present time")
+        b.run(*replay, "--remove", warns="all records get the current time")
         records = b.run("consume", "t", "-o", "start", "-e", "-f", "json").splitlines()
         same([False, True], [json.loads(record)["timestamp"] > old for record in records])
 

@@ -393,7 +393,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     [ "$(find saved -name '*.checkpoint.*' | wc -l)" -eq 1 ]
     truncate -s -75 broker/data/$meta/*.checkpoint # its footer, a whole batch
     fails 8 damage log backup broker/data cut
-    fails 8 "snapshot (*.checkpoint) is missing or damaged" log verify broker/data
+    fails 8 "snapshot (*.checkpoint) is missing or corrupt" log verify broker/data
     cp saved/$meta/*.checkpoint.* broker/data/$meta/*.checkpoint
     "$RW_BIN" log verify broker/data
     flip broker/data/$meta/*.checkpoint 70
@@ -487,7 +487,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     [[ "$output" != *missing* ]]
     rm broker/data/rollway-partition-summaries
     run -0 "$RW_BIN" log backup broker/data without-summaries
-    [[ "$output" == *"recreated-0 had records and is missing, which is right only if"* ]]
+    [[ "$output" == *"recreated-0 had records and is missing, which is expected only if"* ]]
     [[ "$output" != *deleted-0* ]]
 }
 
@@ -713,7 +713,7 @@ linked() {
 @test "a link that leads nowhere is named by verify" {
     linked
     rm -r big
-    fails 8 "t-0: the link leads nowhere" log verify broker/data
+    fails 8 "t-0: the symbolic link is broken" log verify broker/data
 }
 
 @test "a link that leads nowhere is named by the broker" {

@@ -51,7 +51,7 @@ $1"
     run "$R" produce strict -f '%k %v\n' in
     echo "$output"
     [ "$status" -eq 1 ]
-    [[ "$output" == *"in: line 2 does not fit the format"* ]]
+    [[ "$output" == *"in: line 2 does not match the format"* ]]
     # What was read before is there, and nothing of what came after.
     [ "$("$R" consume strict -e -f '%k=%v,')" = "a=1," ]
     printf 'a:1\nlonely\n\nb:2:3' | "$R" produce lenient -K :
@@ -357,7 +357,7 @@ assert [json.loads(line)["value"] for line in sys.stdin] == ["two\nlines", "", "
         # shellcheck disable=SC2086
         timeout 20 "$R" $command >&- 2>err || rc=$?
         [ "$rc" -eq 1 ]
-        [ "$(cat err)" = "rollway: can not write to standard output: Bad file descriptor" ]
+        [ "$(cat err)" = "rollway: cannot write to standard output: Bad file descriptor" ]
         rc=0
         # shellcheck disable=SC2086
         timeout 20 "$R" $command >/dev/full 2>err || rc=$?

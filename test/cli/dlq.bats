@@ -137,7 +137,7 @@ assert [x["value"] for x in r if x["partition"] == 0] == ["value %d" % i for i i
     echo garbage >"$(find state -name 'e.dlq.*' ! -name '*.lock')"
     run "$R" dlq replay e.dlq
     [ "$status" -eq 1 ]
-    [[ "$output" == *"the note of what was replayed"*corrupt* ]]
+    [[ "$output" == *"replay progress file"*corrupt* ]]
 }
 
 @test "the dead letters that a spool keeps" {
@@ -162,7 +162,7 @@ assert [x["value"] for x in r if x["partition"] == 0] == ["value %d" % i for i i
     run bash -c "\"$R\" dlq show ordinary 2>err"
     [ "$status" -eq 0 ]
     grep -q hello <<<"$output"
-    [ "$(cat err)" = "none of these records says why: these may be no dead letters" ]
+    [ "$(cat err)" = "none of these records has a failure reason: they may not be dead letters" ]
 }
 
 @test "a killed replay repeats no more than one round" {

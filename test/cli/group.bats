@@ -93,14 +93,14 @@ holds() { [ "$(sort -n "${@:2}")" = "$(seq "$1")" ]; }
     "$R" topic trim "$T" -o 4 --yes
     group_is '.lag == 24'
     [ "$("$R" consume "$T" -g "$T" -o end -e 2>err | wc -l)" = 24 ]
-    grep "has no offset 0: going on at 4" err
+    grep "has no offset 0: continuing at 4" err
 }
 
 @test "a reader that deletion overtakes goes on at the new start" {
     seq 1500000 | "$R" produce "$T" -p 0 -z none
     "$R" consume "$T" -g "$T" -e 2>err |
         { read -r _; "$R" topic trim "$T" -p 0 -o 1400000 --yes; cat; } >a
-    grep "going on at 1400000" err
+    grep "continuing at 1400000" err
     group_is '.lag == 0'
 }
 

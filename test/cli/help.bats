@@ -81,14 +81,14 @@ setup() {
     check "unknown option --partition" "did you mean --partitions?" topic create --partition 3 a
     check "unknown option -Q" "rollway produce -h" produce -Q
     check "TOPIC" "rollway produce -h" produce
-    check "wants a whole number" "rollway topic create -h" topic create -p three a
+    check "needs a whole number" "rollway topic create -h" topic create -p three a
     check "needs a value" "rollway consume -h" consume a -o
-    check "is no offset" "rollway consume -h" consume a -o never
+    check "is not a valid offset" "rollway consume -h" consume a -o never
     check "unknown letter" "rollway consume -h" consume a -f %q
-    check "where does %k end" "rollway produce -h" produce a -f %k%v
+    check "%k needs a delimiter" "rollway produce -h" produce a -f %k%v
     check "unknown compression" "rollway produce -h" produce a -z lzma
-    check "exclude each other" "rollway topic list -h" topic list --json --plain
-    check "is no list of partitions" "rollway consume -h" consume a -p 1,x
+    check "are mutually exclusive" "rollway topic list -h" topic list --json --plain
+    check "is not a list of partitions" "rollway consume -h" consume a -p 1,x
 }
 
 @test "with --json an error is an object on standard error" {

@@ -161,7 +161,7 @@ assert d[3] == {'type': 'zeros', 'position': $size, 'size': 50000}"
     run "$RW_BIN" -q log import a <<<more
     echo "$output"
     [ "$status" -eq 0 ]
-    [[ "$output" == *"bytes from offset 1000 on"*"were cut off"* ]]
+    [[ "$output" == *"bytes starting at offset 1000"*"were truncated"* ]]
 }
 
 @test "a data directory and other directories are not taken for a log" {
@@ -250,7 +250,7 @@ LINES
     echo "a letter" >letter.txt
     run "$RW_BIN" log dump letter.txt
     [ "$status" -eq 2 ]
-    [[ "$output" == *"letter.txt is no file of a log"* ]]
+    [[ "$output" == *"letter.txt is not one of a log's files"* ]]
     head -c 300 /dev/zero | tr '\0' 'x' >"$FIRST.log"
     run "$RW_BIN" log dump "$FIRST.log"
     [ "$status" -eq 8 ]
@@ -258,7 +258,7 @@ LINES
     mkdir empty
     run "$RW_BIN" log verify empty
     [ "$status" -eq 5 ]
-    [[ "$output" == *"empty holds no log"* ]]
+    [[ "$output" == *"empty contains no log"* ]]
     [ "$(id -u)" -ne 0 ] || return 0
     make_log a
     chmod 0 "a/$FIRST.log"

@@ -259,7 +259,7 @@ assert d["records"] == 3 and not d["alive"] and d["damaged"] == 0 and d["newest_
     [ ! -e "$RING" ]
     run "$R" logger rescue
     [ "$status" -eq 0 ]
-    [[ "$output" == *"nothing was left"* ]]
+    [[ "$output" == *"nothing to recover"* ]]
 }
 
 @test "rescue of damaged and foreign files: in words, never a crash" {
@@ -334,7 +334,7 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
     [ "$status" -eq 0 ]
     [[ "$output" == *"level        info; net: debug"*"net: 100 a second, 500 at once"*"appender f: file"*"path         app.log"* ]]
     [[ "$output" == *"writes       at once; many within 10ms together, at the latest after 5.00s, 10.0 MiB, 1000 records, or one of error"*'level=info logger=orders msg="order accepted" user=5 path="/a b"'* ]]
-    [[ "$output" == *"note         the program waits for as long as"*"appender j: file"*"from warn on"*'"message":"order accepted","user":5'* ]]
+    [[ "$output" == *"note         the program blocks for as long as"*"appender j: file"*"from warn on"*'"message":"order accepted","user":5'* ]]
     [ ! -e app.log ]
     "$R" logger check --open conf -q >/dev/null
     [ -e app.log ]
@@ -363,7 +363,7 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
         appender.f.{type=file,path=app.log,rotate.age=6M,loggers=ROOT,format=%class%m%n%throwable} >conf
     run "$R" logger check conf
     [ "$status" -eq 0 ]
-    [[ "$output" == *'"root" is only'*"socket's path"*"M is minutes"*"%class is not"*"%throwable is not"*'"ROOT" is only'* ]]
+    [[ "$output" == *'"root" matches only'*"socket's path"*"M is minutes"*"%class is not"*"%throwable is not"*'"ROOT" matches only'* ]]
     printf '%s\n' appender.f.{type=file,path=app.log,rotate.age=6m,'loggers=*','format=%X{t}ms %msg 1%%of'} >conf
     run "$R" logger check conf
     [[ "$output" == *"is fine"* && "$output" != *note* ]]
@@ -396,9 +396,9 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
     mkfifo pipe.conf
     run timeout 10 "$R" logger check pipe.conf
     [ "$status" -eq 1 ]
-    [[ "$output" == *"pipe.conf: a pipe or device, not a file of settings"* ]]
+    [[ "$output" == *"pipe.conf: a pipe or device, not a settings file"* ]]
     run "$R" logger check .
-    [[ "$output" == *": a directory, not a file of settings"* ]]
+    [[ "$output" == *": a directory, not a settings file"* ]]
     yes '# a comment' | head -c 2000000 >large.conf
     run "$R" logger check large.conf
     [ "$status" -eq 1 ]
@@ -406,15 +406,15 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
         appender.c.type=callback appender.c.callback=on_record >conf
     run "$R" logger check conf
     [ "$status" -eq 0 ]
-    [[ "$output" == *"the format must be one that the program brings along"*"another appender writes to this file too"*"the program must bring the callback along"* ]]
+    [[ "$output" == *"the program must register this formatter"*"another appender writes to this file too"*"the program must register the callback"* ]]
     [ ! -e same.log ]
     echo 'rings.dir = /nowhere/at/all' >conf
     run "$R" logger check conf
     [ "$status" -eq 0 ]
-    [[ "$output" == *"the rings can not be there"* ]]
+    [[ "$output" == *"cannot create ring buffers there"* ]]
     run "$R" logger check --open conf
     [ "$status" -eq 1 ]
-    [[ "$output" == *"the file of the rings in /nowhere/at/all: No such file or directory"* ]]
+    [[ "$output" == *"the ring buffer file in /nowhere/at/all: No such file or directory"* ]]
 }
 
 @test "check: what it calls fine is what people mean, or a note says what is not" {
@@ -445,7 +445,7 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
         conf "appender.a.path = $path"
         run "$R" logger check meant.conf
         [ "$status" -eq 0 ]
-        [[ "$output" == *"folder"*"and the program would not start"* ]]
+        [[ "$output" == *"directory"*"and the program would not start"* ]]
     done
 }
 

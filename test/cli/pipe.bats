@@ -276,7 +276,7 @@ END
     echo x >>mark
     run "$R" pipe one --to-file out.log --checkpoint mark -e
     [ "$status" -ne 0 ]
-    [[ "$output" == *"damaged"* ]]
+    [[ "$output" == *"corrupt"* ]]
 }
 
 @test "the broker is restarted in between: the pipe goes on, nothing twice" {
@@ -309,14 +309,14 @@ END
         [ "$status" -eq 2 ]
         [[ "$output" == *"$words"* ]] || { echo "$output"; return 1; }
     }
-    wrong "there is one output" x --to-file a --to-topic b
-    wrong "are for --to-file" x --rotate-size 1MiB
-    wrong "--format is one of raw, json, logfmt, text" x -f yaml
-    wrong "--parse is one of" x --parse xml
+    wrong "specify only one output" x --to-file a --to-topic b
+    wrong "require --to-file" x --rotate-size 1MiB
+    wrong "--format must be one of raw, json, logfmt, text" x -f yaml
+    wrong "--parse must be one of" x --parse xml
     wrong "--where:" x -w 'level >='
     wrong "--where:" x -w 'a =~ "["'
     wrong "--on-error dlq needs --dlq" x --on-error dlq
-    wrong "--on-error is one of" x --on-error ignore
+    wrong "--on-error must be one of" x --on-error ignore
     wrong "rotate.size" x --to-file a --rotate-size many
     wrong "--group is for topics" - -g x
     wrong "--checkpoint is for topics" - --checkpoint x
@@ -340,7 +340,7 @@ END
     [[ "$output" == *"no space left; trying again"*"10 lines of standard input could not be written"* ]]
     run "$R" pipe - --to-file never.log </
     [ "$status" -eq 1 ]
-    [[ "$output" == *"standard input can not be read: Is a directory"* ]]
+    [[ "$output" == *"standard input cannot be read: Is a directory"* ]]
 }
 
 @test "lines of standard input: raw keeps a carriage return, parsers do not see it, and what is too long is told" {
@@ -357,11 +357,11 @@ END
     }
     run "$R" pipe - --to-file long.log < <(long)
     [ "$status" -eq 1 ]
-    [[ "$output" == *"line 2: it has more than 64"*"--on-error skip"* ]]
+    [[ "$output" == *"line 2: it is longer than 64"*"--on-error skip"* ]]
     [ "$(cat long.log)" = before ]
     run "$R" pipe - --on-error skip --to-file skipped.log < <(long)
     [ "$status" -eq 0 ]
-    [[ "$output" == *"line 2 is left out"*"3 read, 2 written, 0 filtered out, 0 to the dead letters, 1 skipped"* ]]
+    [[ "$output" == *"line 2 is skipped"*"3 read, 2 written, 0 filtered out, 0 to the dead letters, 1 skipped"* ]]
     [ "$(cat skipped.log)" = $'before\nafter' ]
     head -c 67108864 /dev/zero | tr '\0' x >exactly
     "$R" pipe - --to-file exactly.log <exactly

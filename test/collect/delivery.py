@@ -144,7 +144,7 @@ def _():
     shutil.copy(here("intact"), path)
     shutil.rmtree(c.data + "/spool")
     append(LOG, ["three"])
-    assert "was damaged or removed" in c.once()
+    assert "was corrupted or removed" in c.once()
     c.has_stored(["one", "two", "three"])
 
 
@@ -200,7 +200,7 @@ def _():
     broker.rollway("topic", "delete", "logs", "--yes")
     until(lambda: not broker.topics(), "it is not deleted")
     append(LOG, ["password=hunter2"])
-    c.says("is gone: restore it")
+    c.says("no longer exists: restore it")
     c.stop()
     assert "topic logs is gone" in c.once(status=5)
     c.start()
@@ -271,7 +271,7 @@ def _():
     logging_in("host", "wrong").once(status=4)
     assert "TOPIC_AUTHORIZATION_FAILED" in logging_in("nobody", "nobody-secret").once(status=4)
     c = logging_in("host", "host-secret")
-    assert "needs the right DescribeConfigs" in c.once()
+    assert "requires the DescribeConfigs permission" in c.once()
     c.has_stored(["2026-01-01T00:00:00Z one"])
 
 
@@ -294,7 +294,7 @@ def _():
     for name in ("logs/closed", "logs/secret.log"):
         os.chmod(here(name), 0o755)
     c.has_stored(["open", "secret", "in a folder"], in_order=False)
-    same(2, c.log().count("can not be read: permission denied"), c.log())
+    same(2, c.log().count("cannot be read: permission denied"), c.log())
 
 
 main()

@@ -51,7 +51,7 @@ def write(boot, clock, **fields):
 def follow(version):
     wanted, c = write("a", 0), collector(version)
     c.has_stored(wanted)
-    assert "can not be read" not in c.log(), c.log()
+    assert "cannot be read" not in c.log(), c.log()
 
 
 for version in ("239", "252"):

@@ -197,7 +197,7 @@ def _():
     shutil.copy(here("old.tar.gz"), here("logs/older.tgz"))
     c = collector(start=False)
     said = c.once(status=7)
-    assert "name it with --text" in said and "old.tar.gz is not read: it is binary (an " in said
+    assert "specify it with --text" in said and "old.tar.gz is not read: it is binary (an " in said
     c.has_stored(fix)
     c.words += ["--text", "*"]
     c.has_stored(fix + odd)
@@ -240,17 +240,17 @@ def _():
 def _():
     broker.create("compacted", cleanup_policy="compact")
     for status, said, words in (
-        (2, "what is to be collected", []),
+        (2, "nothing to collect", []),
         (2, "rollway pipe -", ["-"]),
         (2, "--topic", ["x", "--topic", "a/b"]),
-        (2, "--label looks like", ["x", "--label", "env"]),
+        (2, "--label must look like", ["x", "--label", "env"]),
         (2, "--time-zone", ["x", "--time-zone", "Mars/Olympus"]),
         (2, "at least 4MiB", ["x", "--spool-size", "1"]),
-        (2, "--metrics looks like", ["x", "--metrics", "9645"]),
+        (2, "--metrics must look like", ["x", "--metrics", "9645"]),
         (2, "--status takes only", ["x", "--status"]),
         (5, "no collector has run", ["--status", "--topic", "other"]),
         (1, "is compacted", [here("x"), "--topic", "compacted"]),
-        (1, "can not be written", [here("x"), "--state", "/dev/null/x"]),
+        (1, "cannot be written", [here("x"), "--state", "/dev/null/x"]),
     ):
         told = broker.rollway("collect", *words, status=status, env={"XDG_STATE_HOME": here()})
         assert said in told, told

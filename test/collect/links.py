@@ -11,7 +11,7 @@ from kit.collector import Collector, append
 from kit.needs import need_root
 
 APP, OTHER = 61001, 61002
-REFUSED = "can not be read: a link leads to it that neither root"
+REFUSED = "cannot be read: a link leads to it that neither root"
 broker, topics = Broker(), itertools.count()
 
 

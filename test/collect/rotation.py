@@ -455,7 +455,7 @@ def _():
     c.once()
     os.remove(here("logs/monday.log"))
     append("logs/tuesday.log", lines)
-    assert "need not be a copy" in c.once()
+    assert "may not be a copy" in c.once()
     c.has_stored(lines * 2)
 
 

@@ -45,7 +45,7 @@ POINTS = {
 }
 
 WARNING = "M is minutes, not months"
-REFUSAL = re.compile("wants a time span|is no offset|is no place|is (not )?a (time|duration)|"
+REFUSAL = re.compile("needs a duration|not a valid offset|(is|is not|must be) a (time|duration)|"
                      "expected a (time|step|duration)|months are not|a duration is expected|"
                      "a time up to|how often|time:DURATION|block with a time|queues will ignore|"
                      r"(?<!warning: )--(at|time) 3M")

@@ -60,7 +60,7 @@ two_of_one_group() {
         --reset-offsets --to-earliest --execute >"$dir/reset" 2>&1
     seq 131 140 | "$rollway" produce a
     wait "$one" || rc=$?
-    [ "$rc" = 6 ] && grep -q "somebody else commits offsets of group four: a, partition" "$dir/one.err" && [ "$(committed four)" = 0 ]
+    [ "$rc" = 6 ] && grep -q "another client is committing offsets of group four: a, partition" "$dir/one.err" && [ "$(committed four)" = 0 ]
 }
 
 member_and_reset() {

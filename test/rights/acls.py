@@ -286,9 +286,9 @@ def _():
         ("admin alter --cluster", 0, "super.users"),
     ):
         assert why in out("acl check " + question, code), question
-    assert "nothing but itself" in b.try_rollway(*"acl allow ann read -t a*b".split()).stderr
-    assert "means nothing for a group" in out("acl allow ann write -g tills", 2)
-    assert "no operation" in out("acl allow ann reed -t a", 2)
+    assert "not a wildcard" in b.try_rollway(*"acl allow ann read -t a*b".split()).stderr
+    assert "does not apply to a group" in out("acl allow ann write -g tills", 2)
+    assert "unknown operation" in out("acl allow ann reed -t a", 2)
     same(2, len(out("acl remove ann -t shop.*").splitlines()))
     assert "--deny" in out("acl remove ann -t shop.wages", 5)
 

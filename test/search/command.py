@@ -117,7 +117,7 @@ def _():
         assert "\\x1b]0;title\\x07\x1b[1;31mgreen" in shown and 'words:    "green"' in shown, shown
         shown = on_terminal(b, "odd", "--color=never")
         assert shown.count("logs-0@") == 100 and "-n 0 prints all" in shown, shown
-        assert "name others with -t" in on_terminal(b, "nowhere")
+        assert "specify others with -t" in on_terminal(b, "nowhere")
         assert "does not exist" in on_terminal(b, "-t", "typo")
         restart(b, signal.SIGTERM, "rollway.http.search=off")
         assert "rollway.http.search" in b.rollway("search", status=4)

@@ -30,7 +30,7 @@ int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_pa
         for (int i = 0; i < rw_cli_count(cli, option); i++) {
             all[n] = resource_named(kinds[k], rw_str(rw_cli_list(cli, option, i)), has_patterns);
             if (all[n++].name.n == 0)
-                return rw_cli_usage(cli, "--%s needs a name; '*' stands for all", option);
+                return rw_cli_usage(cli, "--%s needs a name; '*' matches all names", option);
         }
     }
     if (rw_cli_has(cli, "cluster"))
@@ -50,11 +50,11 @@ int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_opera
 {
     const int operation = rw_acl_operation_named(name);
     if (!operation)
-        return rw_cli_usage(cli,
-                            "'%s' is no operation: there are read, write, create, delete, alter, "
-                            "describe, describe-configs, alter-configs, cluster-action, "
-                            "idempotent-write and all",
-                            name);
+        return rw_cli_usage(
+            cli,
+            "unknown operation '%s': the operations are read, write, create, delete, alter, "
+            "describe, describe-configs, alter-configs, cluster-action, idempotent-write and all",
+            name);
     *ret_operation = (int8_t)operation;
     return RW_EXIT_OK;
 }
@@ -96,15 +96,15 @@ void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl)
     const bool is_every = acl->pattern == RW_ACL_LITERAL && rw_str_is(acl->name, "*");
     const char *why = NULL;
     if (!is_every && acl->name.n > 0 && memchr(acl->name.p, '*', (size_t)acl->name.n))
-        why = "the * in its name stands for nothing but itself";
+        why = "the * in its name is a literal character, not a wildcard";
     else if (!rw_acl_hosts(acl->host, &hosts))
-        why = "its host is no address, and names are not looked up";
+        why = "its host is not an IP address, and host names are not resolved";
     else if (acl->principal.n < 5 || memcmp(acl->principal.p, RW_USER_PREFIX, 5) != 0)
-        why = "only principals that begin with " RW_USER_PREFIX " log in";
+        why = "only principals that begin with " RW_USER_PREFIX " can authenticate";
     if (!why)
         return;
     struct rw_buf text = {0};
     rw_acl_print(acl, &text);
-    rw_cli_note(cli, "warning: '%s' may not do what was meant: %s", rw_buf_cstr(&text), why);
+    rw_cli_note(cli, "warning: '%s' may not work as intended: %s", rw_buf_cstr(&text), why);
     rw_buf_deinit(&text);
 }

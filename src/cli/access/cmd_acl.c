@@ -46,14 +46,15 @@ static int operations_by_resource(struct rw_cli *cli, const struct rw_acl *resou
             anywhere |= here;
         }
         if (!anywhere)
-            return rw_cli_usage(cli, "'%s' means nothing for a %s", rw_cli_operand(cli, k),
+            return rw_cli_usage(cli, "operation '%s' does not apply to a %s",
+                                rw_cli_operand(cli, k),
                                 rw_acl_resource_name(resources[0].resource));
     }
     for (int i = 0; i < n; i++) {
         if (rw_cli_operand_count(cli) == 1)
             bits[i] = 1u << RW_ACL_ANY;
         if (!bits[i])
-            return rw_cli_usage(cli, "none of these operations is one on a %s",
+            return rw_cli_usage(cli, "none of these operations applies to a %s",
                                 rw_acl_resource_name(resources[i].resource));
     }
     return RW_EXIT_OK;
@@ -71,7 +72,7 @@ static int acls_named(struct rw_cli *cli, struct rw_arena *arena, struct rw_acl 
         return code;
     if (n_resources == 0)
         return rw_cli_usage(
-            cli, "name what it is about: --topic, --group, --transactional-id or --cluster");
+            cli, "specify a resource: --topic, --group, --transactional-id or --cluster");
     uint32_t *bits = rw_arena_array(arena, (size_t)n_resources, sizeof(*bits));
     struct rw_acl *acls = rw_arena_array(arena, (size_t)n_resources * 32, sizeof(*acls));
     like.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
@@ -168,11 +169,10 @@ static int remove_acls(struct rw_cli *cli, struct rw_cli_client *client, struct 
     for (int32_t i = 0; i < m->n_filter_results; i++)
         tell_removed(&results, &m->filter_results[i]);
     code = rw_results_end(&results);
-    return results.n
-               ? code
-               : rw_cli_fail(cli, RW_EXIT_NOT_FOUND,
-                             "see 'rollway acl list'; those that deny are removed with --deny",
-                             "there is no such ACL");
+    return results.n ? code
+                     : rw_cli_fail(cli, RW_EXIT_NOT_FOUND,
+                                   "see 'rollway acl list'; to remove a deny ACL, add --deny",
+                                   "there is no such ACL");
 }
 
 /* ---- list ---- */
@@ -258,27 +258,29 @@ static const struct rw_option list_options[] = {RW_ACL_RESOURCE_OPTIONS,
 static const struct rw_option create_options[] = {
     RW_ACL_RESOURCE_OPTIONS,
     {"host", 0, RW_OPT_STRING, "ADDRESS", "only from this address or network (10.0.0.0/8)", NULL},
-    {"literal", 0, RW_OPT_FLAG, NULL, "a * at the end of a name is part of the name", NULL},
+    {"literal", 0, RW_OPT_FLAG, NULL, "treat a trailing * as part of the name, not as a wildcard",
+     NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_option remove_options[] = {
     RW_ACL_RESOURCE_OPTIONS,
-    {"deny", 0, RW_OPT_FLAG, NULL, "those that deny, not those that allow", NULL},
-    {"host", 0, RW_OPT_STRING, "ADDRESS", "only those for this address or network", NULL},
-    {"literal", 0, RW_OPT_FLAG, NULL, "a * at the end of a name is part of the name", NULL},
+    {"deny", 0, RW_OPT_FLAG, NULL, "remove deny ACLs instead of allow ACLs", NULL},
+    {"host", 0, RW_OPT_STRING, "ADDRESS", "only ACLs for this address or network", NULL},
+    {"literal", 0, RW_OPT_FLAG, NULL, "treat a trailing * as part of the name, not as a wildcard",
+     NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_acl_list = {
     .name = "acl list",
     .operands = "[USER]",
     .operands_max = 1,
-    .summary = "show who may do what",
-    .text = "With a topic, group or transactional id it shows all ACLs that apply to that name, "
-            "also those of prefixes and of '*'.",
+    .summary = "list ACLs",
+    .text = "Given a topic, group or transactional id, lists all ACLs that apply to that name, "
+            "including prefixed and wildcard ACLs.",
     .options = list_options,
-    .examples = (const struct rw_example[]){{"rollway acl list", "all of them"},
+    .examples = (const struct rw_example[]){{"rollway acl list", "list all ACLs"},
                                             {"rollway acl list --topic orders",
-                                             "those that count for one topic"},
+                                             "list the ACLs that apply to one topic"},
                                             {NULL, NULL}},
     .run_with_client = list_acls,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
@@ -293,8 +295,8 @@ const struct rw_command rw_cmd_acl_allow = {
     .text = "Operations are read, write, create, delete, alter, describe, describe-configs, "
             "alter-configs, cluster-action, idempotent-write and all. 'producer' stands for write, "
             "describe and create on topics and for the use of transactional ids; 'consumer' for "
-            "read and describe on topics and read on groups. The user '*' is everybody, with or "
-            "without a login.",
+            "read and describe on topics and read on groups. The user '*' matches every client, "
+            "whether authenticated or not.",
     .options = create_options,
     .examples =
         (const struct rw_example[]){{"rollway acl allow shop producer --topic 'shop.*'",
@@ -311,12 +313,12 @@ const struct rw_command rw_cmd_acl_deny = {
     .operands = "USER OPERATION...",
     .operands_min = 2,
     .operands_max = -1,
-    .summary = "make an exception to what a user is allowed",
-    .text = "An ACL that denies wins over every one that allows, but not over super.users. To deny "
-            "read does not hide a topic: deny all for that.",
+    .summary = "deny operations to a user",
+    .text = "A deny ACL overrides every allow ACL, but does not apply to super.users. Denying read "
+            "does not hide a topic. To hide it, deny all.",
     .options = create_options,
     .examples = (const struct rw_example[]){{"rollway acl deny shop all --topic shop.wages",
-                                             "one topic below an allowed prefix"},
+                                             "exclude one topic from an allowed prefix"},
                                             {NULL, NULL}},
     .run_with_client = create_acls,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
@@ -327,10 +329,10 @@ const struct rw_command rw_cmd_acl_remove = {
     .operands = "USER [OPERATION...]",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "take ACLs away",
-    .text = "Removes what 'acl allow' has added with the same words; without an operation, all "
-            "that allow this user something with exactly these names. It holds at once, also for "
-            "open connections.",
+    .summary = "remove ACLs",
+    .text = "Removes the ACLs that 'acl allow' added with the same arguments. Without an "
+            "operation, removes all of the user's allow ACLs for exactly these resource names. The "
+            "change takes effect immediately, including on open connections.",
     .options = remove_options,
     .examples =
         (const struct rw_example[]){

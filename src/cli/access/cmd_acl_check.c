@@ -29,10 +29,10 @@ static int read_question(struct rw_cli *cli, struct rw_arena *arena, struct ques
     if (principal.n < 0)
         return rw_cli_out_of_memory(cli);
     if (n != 1)
-        return rw_cli_usage(cli,
-                            "name one thing: --topic, --group, --transactional-id or --cluster");
+        return rw_cli_usage(
+            cli, "specify exactly one resource: --topic, --group, --transactional-id or --cluster");
     if (q->operation == RW_OP_ALL)
-        return rw_cli_usage(cli, "ask for one operation: no request needs 'all'");
+        return rw_cli_usage(cli, "specify a single operation: no request requires 'all'");
     if (host && (!rw_acl_hosts(rw_str(host), &hosts) || memcmp(hosts.first, hosts.last, 16) != 0))
         return rw_cli_usage(cli, "--host takes one address");
     if (host)
@@ -59,7 +59,7 @@ static int fetch_settings(struct rw_cli_client *client, struct rw_arena *arena,
     if (users && users->is_sensitive)
         rw_cli_note(client->cli,
                     "warning: this broker does not show super.users and "
-                    "allow.everyone.if.no.acl.found: the answer goes by the ACLs alone");
+                    "allow.everyone.if.no.acl.found: the result is based only on the ACLs");
     if (users && users->value.n >= 0 && !(rules->super_users = rw_arena_cstr(arena, users->value)))
         return rw_cli_client_fail(client, rw_client_no_memory(&client->err));
     return RW_EXIT_OK;
@@ -115,7 +115,8 @@ static int tell_verdict(struct rw_cli *cli, const struct rw_rules *rules, const 
     }
     if (!rw_cli_has(cli, "host") && v.reason != RW_REASON_SUPER_USER &&
         depends_on_address(rules->acls, q))
-        rw_cli_note(cli, "ACLs for single addresses were left aside: name one with --host");
+        rw_cli_note(cli,
+                    "ACLs for specific addresses were ignored: specify an address with --host");
     rw_buf_deinit(&why);
     return v.is_allowed ? RW_EXIT_OK : RW_EXIT_FAILED;
 }
@@ -153,7 +154,7 @@ static const struct rw_option options[] = {
     {"group", 'g', RW_OPT_LIST, "NAME", "a consumer group or share group", "group"},
     {"transactional-id", 0, RW_OPT_LIST, "NAME", "a transactional id", NULL},
     {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL},
-    {"host", 0, RW_OPT_STRING, "ADDRESS", "from which the user connects", NULL},
+    {"host", 0, RW_OPT_STRING, "ADDRESS", "the address that the user connects from", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_acl_check = {
@@ -161,12 +162,12 @@ const struct rw_command rw_cmd_acl_check = {
     .operands = "USER OPERATION",
     .operands_min = 2,
     .operands_max = 2,
-    .summary = "may this user do that, and why",
-    .text = "Exits with 0 if it is allowed and with 1 if not. Who asks must be allowed to describe "
-            "the cluster and its settings.",
+    .summary = "check whether a user is allowed an operation, and why",
+    .text = "The exit status is 0 if the operation is allowed and 1 if it is denied. You need the "
+            "Describe and DescribeConfigs permissions on the cluster.",
     .options = options,
     .examples = (const struct rw_example[]){{"rollway acl check billing read --topic orders",
-                                             "names the ACL that decides"},
+                                             "show the ACL that decides the result"},
                                             {NULL, NULL}},
     .run_with_client = check_right,
     .timeout_ms = RW_CLI_TIMEOUT_MS,

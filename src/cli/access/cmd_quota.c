@@ -44,7 +44,7 @@ static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
     if (part < 0 && key < 0)
         return rw_cli_usage(
             cli,
-            "'%.*s' is none of user, client-id, ip, producer_byte_rate, consumer_byte_rate, "
+            "'%.*s' is not one of user, client-id, ip, producer_byte_rate, consumer_byte_rate, "
             "request_percentage, controller_mutation_rate and connection_creation_rate",
             name.n, name.p);
     const unsigned bit = 1u << (part >= 0 ? part : RW_QUOTA_PARTS + key);
@@ -63,7 +63,8 @@ static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
     struct rw_rate_change *op = &c->ops[c->n_ops++];
     *op = (struct rw_rate_change){.key = name, .is_removed = c->removes};
     if (c->removes && value)
-        return rw_cli_usage(cli, "name what to remove without a value: %.*s", name.n, name.p);
+        return rw_cli_usage(cli, "specify the quota to remove without a value: %.*s", name.n,
+                            name.p);
     if (!c->removes && (!value || !read_value(key, value, &op->value)))
         return rw_cli_usage(cli, "%.*s needs a number above 0, as in %.*s=%s", name.n, name.p,
                             name.n, name.p, key <= RW_QUOTA_FETCH ? "10MB" : "50");
@@ -76,11 +77,12 @@ static int read_change(struct rw_cli *cli, struct change *c)
         if (read_operand(cli, rw_cli_operand(cli, i), c))
             return RW_EXIT_USAGE;
     if (c->n_parts == 0)
-        return rw_cli_usage(cli, "say whose quota it is: user=NAME, client-id=NAME or ip=ADDRESS");
+        return rw_cli_usage(
+            cli, "specify who the quota applies to: user=NAME, client-id=NAME or ip=ADDRESS");
     if (c->n_ops > 0)
         return RW_EXIT_OK;
     if (!c->removes)
-        return rw_cli_usage(cli, "name a quota, as in producer_byte_rate=10MB");
+        return rw_cli_usage(cli, "specify a quota, such as producer_byte_rate=10MB");
     for (int key = 0; key < RW_QUOTA_KEYS; key++)
         if ((key == RW_QUOTA_CONNECTIONS) == c->is_of_ip)
             c->ops[c->n_ops++] =
@@ -190,16 +192,18 @@ const struct rw_command rw_cmd_quota_set = {
     .operands = "WHOSE... QUOTA=VALUE...",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "limit what a user, client or address may use of each broker",
-    .text = "WHOSE is user=NAME, client-id=NAME, both, or ip=ADDRESS. The name '*' is the default, "
-            "which gives everybody without a quota of their own that much each.\n\nUsers and "
-            "clients have producer_byte_rate and consumer_byte_rate (bytes a second), "
-            "request_percentage (of one thread's time) and controller_mutation_rate (partitions "
-            "made or deleted a second). Addresses have connection_creation_rate.",
+    .summary = "set per-broker quotas for a user, client or address",
+    .text =
+        "WHOSE is user=NAME, client-id=NAME, both, or ip=ADDRESS. The name '*' sets the default, "
+        "which applies separately to each user, client or address that has no quota of its own.\n\n"
+        "Users and clients have producer_byte_rate and consumer_byte_rate (bytes per second), "
+        "request_percentage (of one thread's time) and controller_mutation_rate (partitions "
+        "created or deleted per second). Addresses have connection_creation_rate.",
     .examples =
         (const struct rw_example[]){
             {"rollway quota set user=import producer_byte_rate=10MB", "for one user"},
-            {"rollway quota set 'user=*' consumer_byte_rate=50MB", "for each of the others"},
+            {"rollway quota set 'user=*' consumer_byte_rate=50MB",
+             "set the default for all other users"},
             {NULL, NULL}},
     .run_with_client = change_quota,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
@@ -210,10 +214,10 @@ const struct rw_command rw_cmd_quota_remove = {
     .operands = "WHOSE... [QUOTA...]",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "take quotas away",
+    .summary = "remove quotas",
     .examples =
-        (const struct rw_example[]){{"rollway quota remove user=import", "all of that user's"},
-                                    {NULL, NULL}},
+        (const struct rw_example[]){
+            {"rollway quota remove user=import", "remove all quotas of that user"}, {NULL, NULL}},
     .run_with_client = change_quota,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
 };

@@ -32,7 +32,7 @@ static int check_mechanism(struct rw_cli *cli)
 {
     if (is_chosen(cli, RW_META_SCRAM_SHA_256) || is_chosen(cli, RW_META_SCRAM_SHA_512))
         return RW_EXIT_OK;
-    return rw_cli_usage(cli, "--mechanism is SCRAM-SHA-256 or SCRAM-SHA-512");
+    return rw_cli_usage(cli, "--mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512");
 }
 
 /* ---- set ---- */
@@ -120,7 +120,7 @@ static int set_user(struct rw_cli *cli, struct rw_cli_client *client, struct rw_
     const int64_t iterations = rw_cli_int(cli, "iterations", RW_META_ITERATIONS_MIN);
     struct rw_buf password = {0};
     if (iterations < RW_META_ITERATIONS_MIN || iterations > RW_META_ITERATIONS_MAX)
-        return rw_cli_usage(cli, "--iterations is between %d and %d", RW_META_ITERATIONS_MIN,
+        return rw_cli_usage(cli, "--iterations must be between %d and %d", RW_META_ITERATIONS_MIN,
                             RW_META_ITERATIONS_MAX);
     int code = check_mechanism(cli);
     if (!code)
@@ -231,24 +231,25 @@ static int run_set(struct rw_cli *cli)
 }
 
 static const struct rw_option set_options[] = {
-    {"generate", 0, RW_OPT_FLAG, NULL, "make up a password, and print it", NULL},
-    {"mechanism", 0, RW_OPT_STRING, "NAME", "only for this one (default: both)",
-     "SCRAM-SHA-256|SCRAM-SHA-512"},
-    {"iterations", 0, RW_OPT_INT, "N", "of the hash, 4096 to 16384 (default: 4096)", NULL},
+    {"generate", 0, RW_OPT_FLAG, NULL, "generate a random password and print it", NULL},
+    {"mechanism", 0, RW_OPT_STRING, "NAME",
+     "set the password only for this mechanism (default: both)", "SCRAM-SHA-256|SCRAM-SHA-512"},
+    {"iterations", 0, RW_OPT_INT, "N", "hash iterations, 4096 to 16384 (default: 4096)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_option delete_options[] = {{"mechanism", 0, RW_OPT_STRING, "NAME",
-                                                   "only the password for this one",
+                                                   "delete only the password for this mechanism",
                                                    "SCRAM-SHA-256|SCRAM-SHA-512"},
                                                   {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_user_list = {
     .name = "user list",
     .summary = "show the users who have a SCRAM password",
-    .text = "Users of PLAIN, of certificates and of tokens are not stored in the cluster, and not "
-            "listed.",
+    .text = "Users who authenticate with PLAIN, certificates or tokens are not stored in the "
+            "cluster and are not listed.",
     .examples =
-        (const struct rw_example[]){{"rollway user list", "with their mechanisms"}, {NULL, NULL}},
+        (const struct rw_example[]){{"rollway user list", "list users and their SCRAM mechanisms"},
+                                    {NULL, NULL}},
     .run_with_client = list_users,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
 };
@@ -260,12 +261,13 @@ const struct rw_command rw_cmd_user_set = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "add a user, or change a password",
-    .text = "Asks for the password, or reads it as a line from standard input. It is salted here: "
-            "the cluster never sees it. A new user has no permissions: see 'rollway acl allow'.",
+    .text = "Prompts for the password, or reads it as a line from standard input. The password is "
+            "salted and hashed locally, so the cluster never sees it. A new user has no "
+            "permissions: see 'rollway acl allow'.",
     .options = set_options,
-    .examples = (const struct rw_example[]){{"rollway user set billing", "asks for the password"},
+    .examples = (const struct rw_example[]){{"rollway user set billing", "prompt for the password"},
                                             {"rollway user set shop --generate > shop.password",
-                                             "makes one up"},
+                                             "generate a password"},
                                             {NULL, NULL}},
     .run = run_set,
 };
@@ -276,12 +278,14 @@ const struct rw_command rw_cmd_user_delete = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "delete the passwords of users",
-    .text = "Their ACLs, quotas and alert rules stay, and a new user of that name gets them. Until "
-            "then the rules do not run. Kafka connections that are open live on until they log in "
-            "again (connections.max.reauth.ms): to stop one at once, remove its ACLs.",
+    .text = "The user's ACLs, quotas and alert rules are kept, and a new user with the same name "
+            "inherits them. Until then, the alert rules do not run. Open Kafka connections keep "
+            "working until they reauthenticate (connections.max.reauth.ms). To revoke access "
+            "immediately, remove the user's ACLs.",
     .options = delete_options,
-    .examples =
-        (const struct rw_example[]){{"rollway user delete billing", "no new login"}, {NULL, NULL}},
+    .examples = (const struct rw_example[]){{"rollway user delete billing",
+                                             "prevent the user from authenticating again"},
+                                            {NULL, NULL}},
     .run_with_client = delete_users,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
 };

@@ -25,8 +25,8 @@ static int add_change(struct rw_cli *cli, struct rw_arena *arena, const char *te
     if (op == RW_SETTING_DELETE || rw_config_split(text, &c->key, &c->value, value))
         return RW_EXIT_OK;
     if (!option)
-        return rw_cli_usage(cli, "a change is written key=value, not \"%s\"", text);
-    return rw_cli_usage(cli, "--%s is written key=value, not \"%s\"", option, text);
+        return rw_cli_usage(cli, "a change must have the form key=value, not \"%s\"", text);
+    return rw_cli_usage(cli, "--%s must have the form key=value, not \"%s\"", option, text);
 }
 
 static const struct {
@@ -47,8 +47,8 @@ static int read_changes(struct rw_cli *cli, struct rw_arena *arena, const struct
     for (size_t i = 0; i < n_changes; i++)
         total += rw_cli_count(cli, changes[i].option);
     if (total == 0)
-        return rw_cli_usage(cli, "nothing to change: say what to set, --delete, --append or "
-                                 "--subtract");
+        return rw_cli_usage(
+            cli, "nothing to change: specify key=value, --delete, --append or --subtract");
     list->at = rw_arena_array(arena, (size_t)total * (size_t)what->n_names, sizeof(*list->at));
     if (!list->at)
         return rw_cli_out_of_memory(cli);

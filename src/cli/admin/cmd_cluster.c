@@ -193,19 +193,22 @@ const struct rw_command rw_cmd_cluster_config_get = {
 };
 
 static const struct rw_option set_options[] = {
-    {"broker", 0, RW_OPT_INT, "ID", "only this broker (default: all, also those to come)", NULL},
-    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "the same as the operand; may be repeated", NULL},
-    {"delete", 'd', RW_OPT_LIST, "KEY", "back to what the configuration file says; may be repeated",
+    {"broker", 0, RW_OPT_INT, "ID",
+     "only this broker (default: all, including brokers added later)", NULL},
+    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set a key, like a KEY=VALUE operand; may be repeated",
      NULL},
+    {"delete", 'd', RW_OPT_LIST, "KEY",
+     "revert to the value in the configuration file; may be repeated", NULL},
     {"append", 0, RW_OPT_LIST, "KEY=VALUE", "add to a list, e.g. log.cleanup.policy=compact", NULL},
     {"subtract", 0, RW_OPT_LIST, "KEY=VALUE", "remove from a list", NULL},
-    {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "validate the request without changing anything", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example set_examples[] = {
     {"rollway cluster config set log.retention.ms=3d message.max.bytes=4MiB",
-     "what topics get that do not say otherwise, from now on"},
-    {"rollway cluster config set --delete log.retention.ms", "as the configuration file says"},
+     "change the default for topics that do not override it"},
+    {"rollway cluster config set --delete log.retention.ms",
+     "revert to the value in the configuration file"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_config_set = {
@@ -213,11 +216,9 @@ const struct rw_command rw_cmd_cluster_config_set = {
     .operands = "KEY=VALUE...",
     .operands_max = -1,
     .summary = "change the brokers' configuration while they run",
-    .text =
-        "Only keys that may change while a broker runs: `rollway cluster config get --json` has "
-        "read_only false for them. What is set here is stored in the cluster, survives "
-        "restarts and wins over configuration files; one broker's own values win over those "
-        "for all.",
+    .text = "Only dynamic settings can be changed: `rollway cluster config get --json` shows them "
+            "with read_only false. The values are stored in the cluster, survive restarts and "
+            "override configuration files. A per-broker value overrides a cluster-wide value.",
     .options = set_options,
     .examples = set_examples,
     .run_with_client = change,

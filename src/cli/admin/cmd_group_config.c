@@ -33,15 +33,16 @@ static int show_or_change(struct rw_cli *cli, struct rw_cli_client *client, stru
 }
 
 static const struct rw_option options[] = {
-    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "the same as the operand; may be repeated", NULL},
-    {"delete", 'd', RW_OPT_LIST, "KEY", "back to the default; may be repeated", NULL},
-    {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
+    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set a key, like a KEY=VALUE operand; may be repeated",
+     NULL},
+    {"delete", 'd', RW_OPT_LIST, "KEY", "revert to the default; may be repeated", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "validate the request without changing anything", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
     {"rollway group config workers", "all settings"},
     {"rollway group config workers share.auto.offset.reset=earliest",
-     "also before the group exists"},
+     "this works even before the group exists"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_group_config = {

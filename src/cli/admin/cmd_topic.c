@@ -22,7 +22,7 @@ static int fill_configs(struct rw_cli *cli, struct rw_arena *arena, struct rw_to
         if (!value)
             return rw_cli_out_of_memory(cli);
         if (!rw_config_split(rw_cli_list(cli, "config", i), &c->name, &c->value, value))
-            return rw_cli_usage(cli, "a configuration is written key=value, not \"%s\"",
+            return rw_cli_usage(cli, "a setting must have the form key=value, not \"%s\"",
                                 rw_cli_list(cli, "config", i));
     }
     if (rw_cli_has(cli, "compact"))
@@ -43,9 +43,9 @@ static int create(struct rw_cli *cli, struct rw_cli_client *client, struct rw_ar
     int64_t partitions = rw_cli_int(cli, "partitions", -1),
             replicas = rw_cli_int(cli, "replicas", -1);
     if (partitions < -1 || partitions == 0 || partitions > 1000000)
-        return rw_cli_usage(cli, "--partitions is 1 or more, or -1 for the broker's default");
+        return rw_cli_usage(cli, "--partitions must be 1 or more, or -1 for the broker's default");
     if (replicas < -1 || replicas == 0 || replicas > INT16_MAX)
-        return rw_cli_usage(cli, "--replicas is 1 or more, or -1 for the broker's default");
+        return rw_cli_usage(cli, "--replicas must be 1 or more, or -1 for the broker's default");
     struct rw_topic_spec like = {.partitions = (int32_t)partitions, .replicas = (int16_t)replicas};
     struct rw_topic_spec *topics = rw_arena_array(arena, (size_t)n, sizeof(*topics));
     const int status = topics ? fill_configs(cli, arena, &like) : rw_cli_out_of_memory(cli);
@@ -113,8 +113,8 @@ static int add_partitions(struct rw_cli *cli, struct rw_cli_client *client, stru
         return rw_cli_usage(cli, "give --num or --total, not both");
     if (num < 1 || num > 1000000)
         return rw_cli_usage(cli, "%s, 1 or more",
-                            is_total ? "--total is the new number of partitions"
-                                     : "-n says how many partitions to add");
+                            is_total ? "--total must be the new number of partitions"
+                                     : "specify the number of partitions to add with -n");
     struct rw_topic_spec *topics = rw_arena_array(arena, (size_t)n, sizeof(*topics));
     if (!topics)
         return rw_cli_out_of_memory(cli);
@@ -136,19 +136,19 @@ static int add_partitions(struct rw_cli *cli, struct rw_cli_client *client, stru
 
 static const struct rw_option create_options[] = {
     {"partitions", 'p', RW_OPT_INT, "N", "number of partitions (default: the broker's)", NULL},
-    {"replicas", 'r', RW_OPT_INT, "N", "copies of each partition (default: the broker's)", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "replication factor (default: the broker's)", NULL},
     {"config", 'c', RW_OPT_LIST, "KEY=VALUE",
      "configuration, e.g. retention.ms=7d; may be repeated", NULL},
     {"compact", 0, RW_OPT_FLAG, NULL,
      "cleanup.policy=compact: keep only the latest record of each key", NULL},
-    {"if-not-exists", 0, RW_OPT_FLAG, NULL, "no failure when the topic is there already", NULL},
-    {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
+    {"if-not-exists", 0, RW_OPT_FLAG, NULL, "succeed if the topic already exists", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "validate the request without changing anything", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example create_examples[] = {
     {"rollway topic create logs -p 12", "twelve partitions"},
     {"rollway topic create users --compact -c segment.bytes=64MiB",
-     "every record has a key, and none is deleted for its age"},
+     "a compacted topic: records need a key, and do not expire"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_create = {
@@ -157,8 +157,8 @@ const struct rw_command rw_cmd_topic_create = {
     .operands = "TOPIC...",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "make topics",
-    .text = "Values of configurations may have units: 7d for keys that end in .ms, 1GiB for sizes.",
+    .summary = "create topics",
+    .text = "Configuration values may have units: 7d for keys that end in .ms, 1GiB for sizes.",
     .options = create_options,
     .examples = create_examples,
     .run_with_client = create,
@@ -167,7 +167,7 @@ const struct rw_command rw_cmd_topic_create = {
 
 static const struct rw_option delete_options[] = {
     {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_delete = {
@@ -178,7 +178,7 @@ const struct rw_command rw_cmd_topic_delete = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "delete topics and all their records",
-    .text = "Asks on a terminal; elsewhere --yes is needed.",
+    .text = "Asks for confirmation on a terminal. Otherwise, --yes is required.",
     .options = delete_options,
     .run_with_client = delete,
     .timeout_ms = RW_CLI_TIMEOUT_MS,
@@ -186,8 +186,8 @@ const struct rw_command rw_cmd_topic_delete = {
 
 static const struct rw_option add_options[] = {
     {"num", 'n', RW_OPT_INT, "N", "how many partitions to add", NULL},
-    {"total", 0, RW_OPT_INT, "N", "add as many as make N in all", NULL},
-    {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
+    {"total", 0, RW_OPT_INT, "N", "add partitions until the topic has N", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "validate the request without changing anything", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_add_partitions = {
@@ -198,8 +198,7 @@ const struct rw_command rw_cmd_topic_add_partitions = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "add partitions to topics",
-    .text =
-        "Records with keys go to other partitions afterwards: what was written stays where it is.",
+    .text = "Afterwards, a key may map to a different partition. Existing records are not moved.",
     .options = add_options,
     .run_with_client = add_partitions,
     .timeout_ms = RW_CLI_TIMEOUT_MS,

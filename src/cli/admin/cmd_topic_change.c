@@ -58,8 +58,9 @@ static int trim_offsets(struct trim *t)
     int n = t->partitions.n;
     if (!rw_parse_offsets(text, rw_wall_ms(rw_os_env()->clock), &range) ||
         range.to.kind != RW_POINT_NONE)
-        return rw_client_fail(err, RW_E_INVAL,
-                              "\"%s\" is no place to trim to: end, 47, +10, -10, @-7d", text);
+        return rw_client_fail(
+            err, RW_E_INVAL,
+            "\"%s\" is not a valid offset to trim to; examples: end, 47, +10, -10, @-7d", text);
     t->offsets = rw_arena_array(t->arena, (size_t)n + 1, sizeof(*t->offsets));
     if (!t->offsets)
         return rw_client_no_memory(err);
@@ -130,7 +131,7 @@ static int trim_work(struct trim *t)
     if (rc != RW_OK)
         return rc == RW_E_INVAL ? rw_cli_usage(t->cli, "%s", err->text)
                                 : rw_cli_client_fail(t->client, rc);
-    snprintf(question, sizeof(question), "delete all records of %s before %s for ever?", name,
+    snprintf(question, sizeof(question), "permanently delete all records of %s before %s?", name,
              rw_cli_string(t->cli, "offset", "end"));
     int confirmed = rw_cli_confirm(t->cli, question);
     if (confirmed != RW_EXIT_OK)
@@ -158,28 +159,28 @@ static int trim(struct rw_cli *cli, struct rw_cli_client *client, struct rw_aren
 static int run_alter(struct rw_cli *cli)
 {
     if (!rw_cli_has(cli, "replicas"))
-        return rw_cli_has(cli, "limit") ? rw_cli_usage(cli, "--limit goes with --replicas")
+        return rw_cli_has(cli, "limit") ? rw_cli_usage(cli, "--limit requires --replicas")
                                         : rw_cli_with_client(cli, RW_CLI_TIMEOUT_MS, alter);
     if (rw_cli_has(cli, "set") || rw_cli_has(cli, "delete") || rw_cli_has(cli, "append") ||
         rw_cli_has(cli, "subtract"))
-        return rw_cli_usage(cli, "change --replicas and settings by two commands");
+        return rw_cli_usage(cli, "change --replicas and settings in separate commands");
     return rw_with_survey(cli, change_replicas);
 }
 
 static const struct rw_option alter_options[] = {
     {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set a key, e.g. retention.ms=7d; may be repeated",
      NULL},
-    {"delete", 'd', RW_OPT_LIST, "KEY", "back to the broker's default; may be repeated", NULL},
+    {"delete", 'd', RW_OPT_LIST, "KEY", "revert to the broker's default; may be repeated", NULL},
     {"append", 0, RW_OPT_LIST, "KEY=VALUE", "add to a list, e.g. cleanup.policy=compact", NULL},
     {"subtract", 0, RW_OPT_LIST, "KEY=VALUE", "remove from a list", NULL},
-    {"replicas", 'r', RW_OPT_INT, "N", "change the number of replicas", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "change the replication factor", NULL},
     RW_OPTION_LIMIT,
-    {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "validate the request without changing anything", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example alter_examples[] = {
     {"rollway topic alter logs -s retention.ms=7d -s segment.bytes=256MiB", "keep a week"},
-    {"rollway topic alter logs --replicas 3 --limit 50MiB", "copy it to more brokers"},
+    {"rollway topic alter logs --replicas 3 --limit 50MiB", "replicate the topic to more brokers"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_alter = {
@@ -190,7 +191,7 @@ const struct rw_command rw_cmd_topic_alter = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "change the configuration of topics",
-    .text = "With --replicas it adds replicas or takes some away. " RW_MOVES_TEXT,
+    .text = "With --replicas, the command adds or removes replicas. " RW_MOVES_TEXT,
     .options = alter_options,
     .examples = alter_examples,
     .run = run_alter,
@@ -198,9 +199,9 @@ const struct rw_command rw_cmd_topic_alter = {
 
 static const struct rw_option trim_options[] = {
     {"offset", 'o', RW_OPT_STRING, "OFFSET",
-     "delete what is before: end, 47, -1000, @-7d (default end)", NULL},
+     "delete records before this offset: end, 47, -1000, @-7d (default end)", NULL},
     {"partitions", 'p', RW_OPT_STRING, "LIST", "only these partitions, e.g. 0,2,5-7", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_trim = {
@@ -211,7 +212,8 @@ const struct rw_command rw_cmd_topic_trim = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "delete the oldest records of a topic",
-    .text = "Records before the given place are gone for ever; the log start offset moves there.",
+    .text = "Permanently deletes the records before the given offset, which becomes the log start "
+            "offset.",
     .options = trim_options,
     .run_with_client = trim,
     .timeout_ms = RW_CLI_TIMEOUT_MS,

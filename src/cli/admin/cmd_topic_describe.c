@@ -43,8 +43,8 @@ static const struct rw_list_partition_reassignments_response *ask_for_moves(stru
     if (rc == RW_OK && !m->error_code)
         return m;
     rw_cli_note(c->cli,
-                "partitions that are being moved may count as under-replicated, since the "
-                "moves cannot be listed: %s",
+                "cannot list reassignments, so partitions that are being reassigned may be counted "
+                "as under-replicated: %s",
                 rc ? c->err.text : rw_kerr_name(m->error_code));
     return NULL;
 }
@@ -146,7 +146,7 @@ static int list_topics(struct rw_cli *cli, struct rw_cli_client *c, struct rw_ar
     else if (rc == RW_EXIT_OK && (l.n > 0 || rw_cli_plain(cli)))
         list_text(c, &l, counts, wide);
     else if (rc == RW_EXIT_OK)
-        rw_cli_note(cli, "no topics yet; rollway topic create NAME makes one");
+        rw_cli_note(cli, "no topics yet; rollway topic create NAME creates one");
     rw_name_list_deinit(&l);
     return rc;
 }
@@ -205,7 +205,7 @@ static int take_offsets(struct describe *d)
         if (!is_known)
             rw_cli_note(d->client->cli, "the offsets of %s-%d are not known: %s", d->topic->name, i,
                         d->topic->partitions[i].leader < 0 ? "it has no leader"
-                                                           : "its leader does not tell them");
+                                                           : "its leader did not return them");
     }
     return RW_OK;
 }
@@ -385,7 +385,7 @@ static int describe_topics(struct rw_cli *cli, struct rw_cli_client *client, str
 }
 
 static const struct rw_option list_options[] = {
-    {"detailed", 'd', RW_OPT_FLAG, NULL, "show partitions with a fault too", NULL},
+    {"detailed", 'd', RW_OPT_FLAG, NULL, "also show unhealthy partitions", NULL},
     RW_OPTION_OUTPUT,
     {"internal", 'i', RW_OPT_FLAG, NULL, "show internal topics too", NULL},
     {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression", NULL},

@@ -35,11 +35,11 @@ static int print_result(const struct order *o)
 {
     if (o->given_up == 0)
         return rw_cli_fail(
-            o->cli, RW_EXIT_FAILED, "`rollway cluster health` names the damage that is known",
-            "the leader of %s-%d knows of no damage at these offsets", o->topic, o->partition);
+            o->cli, RW_EXIT_FAILED, "`rollway cluster health` lists the known corruption",
+            "the leader of %s-%d has found no corruption at these offsets", o->topic, o->partition);
     if (!rw_cli_json(o->cli)) {
-        rw_cli_note(o->cli, "%s-%d: no damage is left there; damaged offsets: %" PRId64, o->topic,
-                    o->partition, o->given_up);
+        rw_cli_note(o->cli, "%s-%d: no corruption remains in this range; corrupt offsets: %" PRId64,
+                    o->topic, o->partition, o->given_up);
         return RW_EXIT_OK;
     }
     struct rw_json j = rw_json_begin_object(rw_cli_out(o->cli), 0);
@@ -57,12 +57,12 @@ static int give_up(struct rw_cli *cli, struct rw_cli_client *client, struct rw_a
     const char *offsets = rw_cli_string(cli, "offsets", "");
     char question[400];
     if (partition < 0 || partition > INT32_MAX || !parse_range(offsets, &o))
-        return rw_cli_usage(cli, "name the damage as `rollway cluster health` does, such as "
-                                 "--partition 0 --offsets 47-50");
+        return rw_cli_usage(cli, "specify the corrupt range as `rollway cluster health` reports "
+                                 "it, such as --partition 0 --offsets 47-50");
     o.partition = (int32_t)partition;
     (void)snprintf(question, sizeof(question),
-                   "give up the damaged records of %.250s-%d at offsets %.50s for ever?", o.topic,
-                   o.partition, offsets);
+                   "permanently discard the corrupt records of %.250s-%d at offsets %.50s?",
+                   o.topic, o.partition, offsets);
     const int refused = rw_cli_confirm(cli, question);
     if (refused)
         return refused;
@@ -72,13 +72,13 @@ static int give_up(struct rw_cli *cli, struct rw_cli_client *client, struct rw_a
 }
 
 static const struct rw_option options[] = {
-    {"partition", 'p', RW_OPT_INT, "N", "the damaged partition", NULL},
-    {"offsets", 0, RW_OPT_STRING, "FIRST-LAST", "the damaged offsets", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"partition", 'p', RW_OPT_INT, "N", "the corrupt partition", NULL},
+    {"offsets", 0, RW_OPT_STRING, "FIRST-LAST", "the corrupt offsets", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
-    {"rollway topic give-up orders -p 0 --offsets 47-50", "let consumers go on at offset 51"},
+    {"rollway topic give-up orders -p 0 --offsets 47-50", "let consumers continue at offset 51"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_give_up = {
@@ -88,11 +88,12 @@ const struct rw_command rw_cmd_topic_give_up = {
     .operands_complete = "topic",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "go on without damaged records that no replica has",
-    .text = "Consumers stop at damage, and `rollway cluster health` names its offsets. This lets "
-            "them go on behind it, while the broker runs. Intact records among the offsets stay, "
-            "and so does whatever another replica has. The damaged bytes are kept beside their "
-            "segment as *.log.removed. Needs free space for one segment.",
+    .summary = "discard corrupt records that no replica can repair",
+    .text = "Consumers stop at corrupt records, and `rollway cluster health` reports their "
+            "offsets. This command discards those records while the broker runs, so that consumers "
+            "can continue. Intact records in the range are kept, and so are records that another "
+            "replica has. The corrupt bytes are saved next to their segment as *.log.removed. "
+            "Requires free disk space for one segment.",
     .options = options,
     .examples = examples,
     .run_with_client = give_up,

@@ -175,7 +175,7 @@ static int show_hanging(struct rw_cli *cli, struct rw_txn_survey *s)
     if (rw_survey_has_rows(status))
         print_producers(s);
     if (!status && s->n_producers == 0)
-        rw_cli_note(cli, "no transaction hangs");
+        rw_cli_note(cli, "no hanging transactions");
     return status;
 }
 
@@ -222,7 +222,7 @@ static int abort_txns(struct rw_cli *cli, struct rw_txn_survey *s)
 {
     const bool hanging = rw_cli_has(cli, "hanging");
     if (!hanging && rw_cli_operand_count(cli) == 0)
-        return rw_cli_usage(cli, "name a transactional id, or give --hanging");
+        return rw_cli_usage(cli, "specify a transactional id or --hanging");
     const int found = hanging ? show_hanging(cli, s) : describe_txns(cli, s);
     int status = hanging && found == RW_EXIT_PARTLY ? RW_EXIT_OK : found;
     for (size_t i = 0; !status && i < s->n_txns; i++)
@@ -262,10 +262,10 @@ static int run_txn(struct rw_cli *cli)
 }
 
 static const struct rw_option open_options[] = {
-    {"open", 0, RW_OPT_FLAG, NULL, "only those with an open transaction", NULL}, {0}};
+    {"open", 0, RW_OPT_FLAG, NULL, "only ids with an open transaction", NULL}, {0}};
 
 static const struct rw_example list_examples[] = {
-    {"rollway txn list --open", "what read_committed consumers may be waiting for"}, {0}};
+    {"rollway txn list --open", "list transactions that may block read_committed consumers"}, {0}};
 
 const struct rw_command rw_cmd_txn_list = {
     .name = "txn list",
@@ -290,23 +290,25 @@ const struct rw_command rw_cmd_txn_describe = {
 };
 
 static const struct rw_example producers_examples[] = {
-    {"rollway txn producers orders --open", "who holds back the consumers of orders"}, {0}};
+    {"rollway txn producers orders --open",
+     "find the producer that blocks the consumers of orders"},
+    {0}};
 
 const struct rw_command rw_cmd_txn_producers = {
     .name = "txn producers",
     .operands = "[TOPIC...]",
     .operands_complete = "topic",
     .operands_max = -1,
-    .summary = "list the producers that partitions know",
-    .text = "OPEN-FROM is the first offset of the producer's open transaction. Partitions that "
-            "do not answer are named on standard error; the exit status is 7 then.",
+    .summary = "list the active producers of partitions",
+    .text = "OPEN-FROM is the first offset of the producer's open transaction. Partitions that do "
+            "not respond are reported on standard error, and the exit status is then 7.",
     .options = open_options,
     .examples = producers_examples,
     .run = run_txn,
 };
 
 static const struct rw_example find_hanging_examples[] = {
-    {"rollway txn find-hanging", "in all topics, internal ones too"}, {0}};
+    {"rollway txn find-hanging", "check all topics, including internal ones"}, {0}};
 
 const struct rw_command rw_cmd_txn_find_hanging = {
     .name = "txn find-hanging",
@@ -314,21 +316,21 @@ const struct rw_command rw_cmd_txn_find_hanging = {
     .operands_complete = "topic",
     .operands_max = -1,
     .summary = "find transactions that will never end",
-    .text = "A transaction hangs when it is open in a partition and its coordinator does not know "
-            "it. read_committed consumers and compaction stop there. The exit status is 8 when "
-            "there is one.",
+    .text = "A transaction is hanging if it is open in a partition but unknown to its coordinator. "
+            "It blocks read_committed consumers and compaction. The exit status is 8 if a hanging "
+            "transaction is found.",
     .examples = find_hanging_examples,
     .run = run_txn,
 };
 
 static const struct rw_option abort_options[] = {
-    {"hanging", 0, RW_OPT_FLAG, NULL, "abort what find-hanging finds; the operands are topics",
-     NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"hanging", 0, RW_OPT_FLAG, NULL,
+     "abort the transactions that find-hanging reports; the operands are topics", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {0}};
 
 static const struct rw_example abort_examples[] = {
-    {"rollway txn abort billing-1", "without waiting for its time-out"},
+    {"rollway txn abort billing-1", "abort a transaction without waiting for its timeout"},
     {"rollway txn abort --hanging orders", "the hanging transactions of one topic"},
     {0}};
 
@@ -337,8 +339,8 @@ const struct rw_command rw_cmd_txn_abort = {
     .operands = "[ID...]",
     .operands_max = -1,
     .summary = "abort ongoing or hanging transactions",
-    .text = "Shows what it is going to abort, and asks. Aborting by id fences the producer: if it "
-            "is still running, it has to be started again.",
+    .text = "Lists the transactions to abort and asks for confirmation. Aborting by id fences the "
+            "producer, which must be restarted if it is still running.",
     .options = abort_options,
     .examples = abort_examples,
     .run = run_txn,

@@ -199,7 +199,7 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     struct rw_describe_configs_response_resource *r = m && m->n_results > 0 ? &m->results[0] : NULL;
     if (rc == RW_OK && !r)
         rc = rw_client_fail(&client->err, RW_E_CORRUPT,
-                            "the broker answered without a configuration");
+                            "the broker's response contains no configuration");
     if (r && r->error_code != 0)
         rc = rw_client_fail_kafka(&client->err, r->error_code, r->error_message.p,
                                   r->error_message.n, "configuration");

@@ -187,7 +187,7 @@ static int add_producers(struct rw_txn_survey *s, const char *topic, int32_t lea
     if (p->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED && rw_cli_operand_count(s->client->cli))
         return fail_kafka(s, p->error_code, topic);
     if (p->error_code)
-        tell_gap(s, "the producers of %s-%d are missing: its leader answers %s", topic,
+        tell_gap(s, "the producers of %s-%d are missing: its leader returned %s", topic,
                  p->partition_index, rw_kerr_name(p->error_code));
     for (int32_t i = 0; !p->error_code && i < p->n_active_producers; i++) {
         if (only_open && p->active_producers[i].current_txn_start_offset < 0)

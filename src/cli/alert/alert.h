@@ -8,7 +8,7 @@
 
 /* clang-format off */
 #define RW_OPTIONS_OF_RULER                                                                        \
-    {"tenant", 0, RW_OPT_STRING, "NAME", "the tenant whose rules these are (X-Scope-OrgID)", NULL},\
+    {"tenant", 0, RW_OPT_STRING, "NAME", "the tenant that owns the rules (X-Scope-OrgID)", NULL},\
     {"url", 0, RW_OPT_STRING, "URL",                                                               \
      "the broker's HTTP address (default $ROLLWAY_URL, or what the broker reports)", NULL}
 /* clang-format on */

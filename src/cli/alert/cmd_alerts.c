@@ -47,8 +47,8 @@ static struct rw_str take_answer(struct rw_ruler_client *c, const char *inside, 
     if (rw_json_next(&scan, &whole) == RW_OK && whole.kind == RW_JSON_OBJECT && inside)
         whole = member(whole.text, inside);
     if (whole.kind != RW_JSON_OBJECT || member(whole.text, list).kind != RW_JSON_ARRAY) {
-        (void)rw_cli_fail(c->cli, RW_EXIT_FAILED, "--url names the HTTP port of a broker",
-                          "the answer is not one about alerts");
+        (void)rw_cli_fail(c->cli, RW_EXIT_FAILED, "--url must point to the HTTP port of a broker",
+                          "the response is not a valid alerts response");
         return RW_STR_NULL;
     }
     if (rw_cli_json(c->cli))
@@ -210,29 +210,31 @@ static int run_try(struct rw_cli *cli)
 static const struct rw_option list_options[] = {RW_OPTIONS_OF_RULER, {0}};
 
 static const struct rw_example list_examples[] = {
-    {"rollway alert list", "the rules, and what fires"}, {0}};
+    {"rollway alert list", "list the rules and the firing alerts"}, {0}};
 
 const struct rw_command rw_cmd_alert_list = {
     .name = "alert list",
-    .summary = "show alert rules and what fires",
-    .text = "Prints each rule with its state, and then the alerts with their lines. The status is "
-            "8 when a rule fails or alerts do not reach a receiver, whether or not any fires.",
+    .summary = "show alert rules and firing alerts",
+    .text = "Prints each rule with its state, then the alerts with their log lines. The exit "
+            "status is 8 if a rule fails or alerts cannot be delivered to a receiver. Firing "
+            "alerts do not affect the exit status.",
     .options = list_options,
     .examples = list_examples,
     .run = run_list,
 };
 
 static const struct rw_option try_options[] = {
-    {"since", 's', RW_OPT_STRING, "TIME", "from this time on: 24h, 2026-01-31T10:00Z (default: 1h)",
-     NULL},
-    {"until", 'u', RW_OPT_STRING, "TIME", "up to this time", NULL},
-    {"step", 0, RW_OPT_STRING, "DURATION", "evaluate so often (default: each group's interval)",
+    {"since", 's', RW_OPT_STRING, "TIME", "start time: 24h, 2026-01-31T10:00Z (default: 1h)", NULL},
+    {"until", 'u', RW_OPT_STRING, "TIME", "end time", NULL},
+    {"step", 0, RW_OPT_STRING, "DURATION", "evaluation interval (default: each group's interval)",
      NULL},
     RW_OPTIONS_OF_RULER,
     {0}};
 
 static const struct rw_example try_examples[] = {
-    {"rollway alert try web.yaml --since 24h", "what would have fired since yesterday"}, {0}};
+    {"rollway alert try web.yaml --since 24h",
+     "show the alerts that would have fired since yesterday"},
+    {0}};
 
 const struct rw_command rw_cmd_alert_try = {
     .name = "alert try",
@@ -240,7 +242,7 @@ const struct rw_command rw_cmd_alert_try = {
     .operands_complete = "file",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "run alert rules on past lines",
+    .summary = "test alert rules against stored log lines",
     .text = "Evaluates the file's rules at each of their intervals, as the broker would have, and "
             "prints the alerts. Nothing is stored or sent.",
     .options = try_options,

@@ -108,9 +108,10 @@ static int settle_spaces(struct rw_cli *cli, const struct groups *all)
             g->space = rw_str(rw_cli_string(cli, "namespace", g->space.p));
             const char *problem = rw_rules_name_problem(g->space);
             if (problem)
-                return rw_cli_usage(cli, "the namespace %s: name one with --namespace", problem);
+                return rw_cli_usage(cli, "the namespace %s: specify one with --namespace", problem);
             if (has_namesake(all, g))
-                return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s: %s has another group %s",
+                return rw_cli_fail(cli, RW_EXIT_FAILED, NULL,
+                                   "%s: namespace %s already has a group %s",
                                    rw_cli_operand(cli, i), g->space.p, g->name.p);
         }
     }
@@ -131,7 +132,7 @@ static int load_groups(struct rw_ruler_client *c)
             rw_alert_aim_at(c, g->space.p, NULL);
             status = rw_alert_ask(c, "POST");
             if (status && n_loaded > 0)
-                rw_cli_note(c->cli, "the %zu groups before %s are loaded", n_loaded, g->name.p);
+                rw_cli_note(c->cli, "the %zu groups before %s were loaded", n_loaded, g->name.p);
             n_loaded++;
         }
     }
@@ -202,7 +203,7 @@ static int run_delete(struct rw_cli *cli)
 static const struct rw_option check_options[] = {RW_OPTIONS_OF_RULER, {0}};
 
 static const struct rw_example check_examples[] = {
-    {"rollway alert check rules/*.yaml", "before they are committed"}, {0}};
+    {"rollway alert check rules/*.yaml", "validate rule files before committing them"}, {0}};
 
 const struct rw_command rw_cmd_alert_check = {
     .name = "alert check",
@@ -210,15 +211,13 @@ const struct rw_command rw_cmd_alert_check = {
     .operands_complete = "file",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "check files of alert rules",
-    .text = "Checks the YAML, the queries and the templates, without a broker. The files are "
-            "Loki's: groups of rules with alert, expr, for, labels and annotations. An expr is a "
-            "metric query of LogQL, or a search with a window:\n"
-            "\n"
-            "    level:error _time:5m | count by service_name | filter count:>10\n"
-            "\n"
-            "If an option or the environment names a broker, it also warns of each selector of "
-            "LogQL that matches no stream there.",
+    .summary = "validate alert rule files",
+    .text = "Checks the YAML, the queries and the templates, without a broker. The files use "
+            "Loki's format: groups of rules with alert, expr, for, labels and annotations. An expr "
+            "is a LogQL metric query, or a search with a time window:\n\n"
+            "    level:error _time:5m | count by service_name | filter count:>10\n\n"
+            "If an option or the environment specifies a broker, the command also warns about each "
+            "LogQL selector that matches no stream on that broker.",
     .options = check_options,
     .examples = check_examples,
     .run = run_check,
@@ -226,12 +225,12 @@ const struct rw_command rw_cmd_alert_check = {
 
 static const struct rw_option load_options[] = {
     {"namespace", 'n', RW_OPT_STRING, "NAME",
-     "load into this (default: the file's namespace, or its name)", NULL},
+     "target namespace (default: the file's namespace, or the file name)", NULL},
     RW_OPTIONS_OF_RULER,
     {0}};
 
 static const struct rw_example load_examples[] = {
-    {"rollway alert load web.yaml", "into the namespace web"}, {0}};
+    {"rollway alert load web.yaml", "load the rules into the namespace web"}, {0}};
 
 const struct rw_command rw_cmd_alert_load = {
     .name = "alert load",
@@ -239,14 +238,14 @@ const struct rw_command rw_cmd_alert_load = {
     .operands_complete = "file",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "store alert rules, which then run",
+    .summary = "store alert rules and start evaluating them",
     .text =
-        "Checks all files, and then adds their groups or replaces those of the same name. "
-        "Other groups stay. A rule that keeps its name and labels keeps its alerts.\n"
-        "\n"
-        "New groups run with your permissions, and another user's group gains no topics when you "
-        "replace it. Where ACLs are on, you need Write on the topic __rollway_alerts. The "
-        "command logs in as `rollway search` does.",
+        "Validates all files, then adds their rule groups, replacing groups with the same name. "
+        "Other groups are unchanged. A rule whose name and labels are unchanged keeps its "
+        "alerts.\n\n"
+        "New groups run with your permissions. Replacing another user's group does not give it "
+        "access to more topics. If ACLs are enabled, you need the Write permission on the topic "
+        "__rollway_alerts. The command authenticates in the same way as `rollway search`.",
     .options = load_options,
     .examples = load_examples,
     .run = run_load,
@@ -270,7 +269,7 @@ const struct rw_command rw_cmd_alert_show = {
 };
 
 static const struct rw_option delete_options[] = {
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL}, RW_OPTIONS_OF_RULER, {0}};
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL}, RW_OPTIONS_OF_RULER, {0}};
 
 static const struct rw_example delete_examples[] = {
     {"rollway alert delete web errors", "one group"},
@@ -283,7 +282,7 @@ const struct rw_command rw_cmd_alert_delete = {
     .operands_min = 1,
     .operands_max = 2,
     .summary = "delete alert rules",
-    .text = "The receivers are told that their alerts are resolved.",
+    .text = "Receivers are notified that the alerts of the deleted rules are resolved.",
     .options = delete_options,
     .examples = delete_examples,
     .run = run_delete,

@@ -31,7 +31,7 @@ int rw_alert_read_file(struct rw_cli *cli, const char *path, struct rw_arena *ar
     rc = rc ? rc : rw_rules_check(&file, &err);
     if (rc || file.n_groups == 0)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s: %s", path,
-                           rc ? err.text : "it has no group of rules");
+                           rc ? err.text : "the file contains no rule group");
     for (size_t i = 0; i < file.n_groups; i++)
         if (file.groups[i].space.n == 0)
             file.groups[i].space = space_of(path, arena);

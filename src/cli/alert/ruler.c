@@ -50,8 +50,9 @@ static int report_refusal(struct rw_ruler_client *c)
                                                          : RW_EXIT_FAILED;
     const char *if_missing = is_ours ? "a tenant's rules need --tenant NAME: `rollway alert list` "
                                        "shows the namespaces, with their tenants in brackets"
-                                     : "that broker's release has no alert rules";
-    const char *hint = status == 401   ? "set ROLLWAY_HTTP_TOKEN, or log in by --command-config"
+                                     : "this broker version does not support alert rules";
+    const char *hint = status == 401
+                           ? "set ROLLWAY_HTTP_TOKEN, or provide credentials with --command-config"
                        : status == 404 ? if_missing
                                        : NULL;
     why = is_ours ? error.text : why;
@@ -71,8 +72,8 @@ int rw_alert_ask(struct rw_ruler_client *c, const char *method)
         return RW_EXIT_INTERRUPTED;
     if (rc)
         return rw_cli_fail(c->cli, rw_cli_exit_of(rc),
-                           "rules go to the broker's HTTP port (rollway.http.listen): name it "
-                           "with --url",
+                           "alert commands use the broker's HTTP port (rollway.http.listen): "
+                           "specify it with --url",
                            "%s", err.text);
     return c->request.call.answer.status / 100 == 2 ? RW_EXIT_OK : report_refusal(c);
 }

@@ -21,7 +21,7 @@ static bool check_selector(struct rw_ruler_client *c, const struct rw_rule *rule
         call->deadline_us = rw_mono_us(rw_os_env()->clock) + ANSWER_US;
     int rc = c->path.failed ? RW_E_NOMEM : rw_search_request_send(&c->request, &err);
     if (!rc && call->answer.status != 200)
-        rc = rw_err_set(&err, RW_E_REFUSED, "the broker answers with HTTP %d", call->answer.status);
+        rc = rw_err_set(&err, RW_E_REFUSED, "the broker returned HTTP %d", call->answer.status);
     if (rc)
         rw_cli_note(c->cli, "selectors are not checked: %s", err.text);
     else if (strstr(rw_buf_cstr(&call->answer.body), "\"result\":[]"))

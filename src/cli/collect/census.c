@@ -16,9 +16,9 @@ void rw_collect_see_machine(struct rw_collector *c, struct rw_str id)
         rw_collect_fail(c, rc);
         return;
     }
-    rw_collect_tell(c,
-                    "only %d machines of %s are read: give the others another folder and collector",
-                    RW_COLLECT_MACHINES, c->journal.folder);
+    rw_collect_tell(
+        c, "only %d machines of %s are read: use another directory and collector for the rest",
+        RW_COLLECT_MACHINES, c->journal.folder);
     c->has_skipped = true;
 }
 
@@ -74,8 +74,8 @@ static void end_census(struct rw_collector *c, int rc)
     struct rw_collect_census *census = &j->census;
     if (rc && rc != RW_COLLECT_REFUSED)
         rw_collect_tell(c,
-                        "the machines in %s can not be listed: see what `journalctl "
-                        "--field=_MACHINE_ID` says there",
+                        "cannot list the machines in %s: check the output of `journalctl "
+                        "--field=_MACHINE_ID` for that directory",
                         j->folder);
     c->has_skipped |= rc != RW_OK;
     for (struct rw_str rest = rw_text_of(rw_slice(census->text.p, census->text.n)); rest.n > 0;)

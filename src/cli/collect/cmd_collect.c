@@ -34,11 +34,12 @@ static int take_state(struct rw_collector *c)
     if (problem)
         return rw_cli_usage(c->cli, "--topic: %s", problem);
     if (!given && rw_os_state_dir(home, sizeof(home)))
-        return rw_cli_usage(c->cli, "there is no state directory here: --state DIR is needed");
+        return rw_cli_usage(c->cli, "there is no default state directory: --state DIR is required");
     const int n = given ? snprintf(c->state, sizeof(c->state), "%s", given)
                         : snprintf(c->state, sizeof(c->state), "%s/collect/%s", home, c->topic);
     if (n <= 0 || (size_t)n >= sizeof(c->state))
-        return rw_cli_usage(c->cli, "--state is a path of 1 to %zu bytes", sizeof(c->state) - 1);
+        return rw_cli_usage(c->cli, "--state must be a path of 1 to %zu bytes",
+                            sizeof(c->state) - 1);
     return RW_EXIT_OK;
 }
 
@@ -46,8 +47,8 @@ static int take_pattern(struct rw_collector *c, struct rw_buf *patterns, const c
                         bool excludes)
 {
     if (!*given || !strcmp(given, "-"))
-        return rw_cli_usage(c->cli, "\"%s\" names no file; `rollway pipe -` reads standard input",
-                            given);
+        return rw_cli_usage(
+            c->cli, "\"%s\" is not a file name; `rollway pipe -` reads standard input", given);
     const int rc = rw_collect_add_pattern(patterns, given, excludes);
     return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "%s: %s", given, rw_code_text(rc))
               : RW_EXIT_OK;
@@ -59,7 +60,7 @@ static int take_sources(struct rw_collector *c)
     c->journal.is_wanted = rw_cli_has(c->cli, "journal");
     c->journal.folder = rw_cli_string(c->cli, "journal", NULL);
     if (rw_cli_operand_count(c->cli) == 0 && !c->journal.is_wanted)
-        return rw_cli_usage(c->cli, "what is to be collected? Give files, folders or --journal");
+        return rw_cli_usage(c->cli, "nothing to collect: specify files, directories or --journal");
     for (int i = 0; i < rw_cli_operand_count(c->cli) && rc == RW_EXIT_OK; i++)
         rc = take_pattern(c, &c->patterns, rw_cli_operand(c->cli, i), false);
     for (int i = 0; i < rw_cli_count(c->cli, "exclude") && rc == RW_EXIT_OK; i++)
@@ -81,16 +82,16 @@ static int take_output(struct rw_collector *c, struct rw_client_security **ret_s
     struct rw_collect_store *s = &c->store;
     const char *codec = rw_cli_string(c->cli, "compression", "zstd");
     if (!rw_codec_parse(codec, &s->builder.codec))
-        return rw_cli_usage(c->cli, "--compression is none, gzip, snappy, lz4 or zstd, not \"%s\"",
-                            codec);
+        return rw_cli_usage(
+            c->cli, "--compression must be none, gzip, snappy, lz4 or zstd, not \"%s\"", codec);
     s->builder.level = s->builder.codec == RW_CODEC_ZSTD ? 1 : RW_LEVEL_DEFAULT;
     rw_builder_reset(&s->builder, 0);
     s->spool_bytes_max = rw_cli_int(c->cli, "spool-size", SPOOL_BYTES);
     if (s->spool_bytes_max < SPOOL_BYTES_MIN)
-        return rw_cli_usage(c->cli, "--spool-size is at least 4MiB");
+        return rw_cli_usage(c->cli, "--spool-size must be at least 4MiB");
     const int64_t timeout_ms = rw_cli_int(c->cli, "timeout", RW_CLI_TIMEOUT_MS);
     if (timeout_ms <= 0 || timeout_ms > INT32_MAX)
-        return rw_cli_usage(c->cli, "--timeout is more than 0, and at most 24d");
+        return rw_cli_usage(c->cli, "--timeout must be more than 0, and at most 24d");
     const int rc = rw_cli_security(c->cli, ret_security);
     s->ship = (struct rw_lg_ship_options){.client_id = "rollway-collect",
                                           .security = *ret_security,
@@ -109,7 +110,7 @@ static int take_output(struct rw_collector *c, struct rw_client_security **ret_s
     if ((size_t)snprintf(s->ship.brokers, sizeof(s->ship.brokers), "%s",
                          rw_cli_brokers(c->cli, *ret_security, defaults.brokers)) >=
         sizeof(s->ship.brokers))
-        return rw_cli_usage(c->cli, "--brokers is too long: a few of them are enough");
+        return rw_cli_usage(c->cli, "--brokers is too long: a few bootstrap brokers are enough");
     return rc;
 }
 
@@ -199,54 +200,58 @@ static int run_collect(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"topic", 't', RW_OPT_STRING, "TOPIC", "where the lines go (default logs)", "topic"},
-    {"journal", 0, RW_OPT_OPTIONAL, "DIR", "read systemd's journal too, or the one in DIR", "dir"},
-    {"exclude", 0, RW_OPT_LIST, "PATTERN", "leave out these files and folders", "file"},
+    {"topic", 't', RW_OPT_STRING, "TOPIC", "the destination topic (default logs)", "topic"},
+    {"journal", 0, RW_OPT_OPTIONAL, "DIR", "also read the systemd journal, or the journal in DIR",
+     "dir"},
+    {"exclude", 0, RW_OPT_LIST, "PATTERN", "skip these files and directories", "file"},
     {"text", 0, RW_OPT_LIST, "PATTERN", "read these files even if they look binary", "file"},
     {"label", 'l', RW_OPT_LIST, "NAME=VALUE", "a label for every line", NULL},
     {"state", 0, RW_OPT_STRING, "DIR",
-     "the folder of positions and spool (default collect/TOPIC in the state directory)", "dir"},
-    {"spool-size", 0, RW_OPT_BYTES, "SIZE", "the most that waits for a broker (default 1GiB)",
-     NULL},
+     "the directory for read positions and the spool (default collect/TOPIC in the state "
+     "directory)",
+     "dir"},
+    {"spool-size", 0, RW_OPT_BYTES, "SIZE",
+     "maximum size of the disk spool for unsent lines (default 1GiB)", NULL},
     {"time-zone", 0, RW_OPT_STRING, "ZONE",
-     "of times without one, e.g. Europe/Berlin or +02:00 (default: the host's)", NULL},
-    {"time-field", 0, RW_OPT_STRING, "FIELD", "the field that has a line's time", NULL},
-    {"time-format", 0, RW_OPT_STRING, "FORMAT", "how times are written, e.g. '%d/%m/%Y %H:%M:%S'",
+     "time zone for timestamps without one, e.g. Europe/Berlin or +02:00 (default: the host's)",
      NULL},
+    {"time-field", 0, RW_OPT_STRING, "FIELD", "the field that contains a line's timestamp", NULL},
+    {"time-format", 0, RW_OPT_STRING, "FORMAT", "timestamp format, e.g. '%d/%m/%Y %H:%M:%S'", NULL},
     {"compression", 'z', RW_OPT_STRING, "CODEC", "none, gzip, snappy, lz4 or zstd (default zstd)",
      "none|gzip|snappy|lz4|zstd"},
-    {"metrics", 0, RW_OPT_STRING, "HOST:PORT", "answer GET /metrics there, for Prometheus", NULL},
-    {"exit", 'e', RW_OPT_FLAG, NULL, "exit when the broker has all that is there", NULL},
-    {"status", 0, RW_OPT_FLAG, NULL, "only say how far behind each log is", NULL},
+    {"metrics", 0, RW_OPT_STRING, "HOST:PORT",
+     "serve Prometheus metrics (GET /metrics) at this address", NULL},
+    {"exit", 'e', RW_OPT_FLAG, NULL, "exit when the broker has acknowledged all existing lines",
+     NULL},
+    {"status", 0, RW_OPT_FLAG, NULL, "show the collector's lag for each log, then exit", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
     {"rollway collect '/var/log/nginx/*.log' /var/log/pods --journal --topic logs",
      "a host's files, pods and journal"},
     {"rollway collect /var/lib/docker/containers --label env=prod", "Docker's containers"},
-    {"rollway collect --status", "how far behind each log is"},
+    {"rollway collect --status", "show the lag for each log"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_collect = {
     .name = "collect",
-    .operands = "[FILE|FOLDER|PATTERN...]",
+    .operands = "[FILE|DIR|PATTERN...]",
     .operands_complete = "file",
     .operands_max = -1,
     .summary = "follow log files and the journal, and store each line once",
-    .text =
-        "Reads files from their start and follows them, also when they are rotated, compressed or "
-        "truncated, and also if that happens while it is not running. A folder stands for all "
-        "files below it. Put a pattern in quotes, so that it matches later files too; ** in it "
-        "matches any number of folders.\n"
-        "\n"
-        "Lines get their times and levels as in an import, and the labels host and filename. The "
-        "kubelet's and Docker's folders add the names of pods and containers.\n"
-        "\n"
-        "Lines wait in a spool on disk until a broker has them, and the files' positions are "
-        "committed together with it. So no line is lost or stored twice when the collector is "
-        "killed or a broker is away. While the spool is full, reading pauses.\n"
-        "\n"
-        "--timeout limits each request, and with --exit also how long a broker may take nothing.",
+    .text = "Reads files from the beginning and follows them through rotation, compression and "
+            "truncation, even if these happen while the collector is stopped. A directory includes "
+            "all files below it. Quote a pattern so that it also matches files created later; ** "
+            "matches any number of directories.\n\n"
+            "Timestamps and levels are parsed from the lines, and the labels host and filename are "
+            "added. Lines from the kubelet's and Docker's log directories are also labelled with "
+            "pod and container names.\n\n"
+            "Lines are buffered in a spool on disk until a broker acknowledges them. The read "
+            "positions are committed together with the spool, so no line is lost or duplicated if "
+            "the collector is killed or a broker is unavailable. Reading pauses while the spool is "
+            "full.\n\n"
+            "--timeout limits each request. With --exit, it also limits how long the collector "
+            "waits for a broker that accepts no lines.",
     .options = options,
     .examples = examples,
     .run = run_collect,

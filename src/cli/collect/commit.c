@@ -183,7 +183,7 @@ static void tell_fullness(struct rw_collector *c, bool is_full)
         rw_cli_note(c->cli, "the spool in %s, or its disk, is full: reading pauses", c->state);
     } else if (!is_full && s->has_told_full) {
         s->has_told_full = false;
-        rw_cli_note(c->cli, "the spool has room again: reading goes on");
+        rw_cli_note(c->cli, "the spool has free space again: reading resumes");
     }
 }
 

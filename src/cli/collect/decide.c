@@ -250,7 +250,7 @@ static int act_on_verdict(struct rw_collector *c, struct rw_collect_trail *t,
         return RW_E_SHORT;
     }
     if (v->kinship == RW_COLLECT_IS_ALIKE && !t->is_stray && !t->is_history)
-        rw_collect_tell(c, "%s begins like %s, but need not be a copy of it: it is read whole",
+        rw_collect_tell(c, "%s begins like %s, but may not be a copy of it: the whole file is read",
                         t->path, v->of->path);
     if (v->kinship == RW_COLLECT_IS_SEQUEL && !is_found_elsewhere(c, t, v->of->trail))
         take_over(c, t, v->of->trail, v->mark);

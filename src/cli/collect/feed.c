@@ -38,7 +38,7 @@ static int take_labels(struct rw_collector *c)
         const char *given = rw_cli_list(c->cli, "label", i), *value = strchr(given, '=');
         const struct rw_str name = {given, value ? (int32_t)(value - given) : 0};
         if (!value || !value[1] || !is_label_name(name))
-            return rw_cli_usage(c->cli, "--label looks like env=prod, not \"%s\"", given);
+            return rw_cli_usage(c->cli, "--label must look like env=prod, not \"%s\"", given);
         rw_collect_add_label(&c->labels, name, rw_str(value + 1));
     }
     if (!c->labels.failed && !has_label(&c->labels, "host"))
@@ -62,8 +62,8 @@ static bool add_container_labels(struct rw_collector *c, struct rw_collect_log *
                    &log->labels, (struct rw_str){rw_buf_cstr(&config), (int32_t)config.n});
     rw_buf_deinit(&config);
     if (!is_named)
-        rw_collect_tell(c, "a container's lines lack its name: %s: %s", path.s,
-                        rc ? rw_code_text(rc) : "it is not there");
+        rw_collect_tell(c, "cannot label a container's lines with its name: %s: %s", path.s,
+                        rc ? rw_code_text(rc) : "the name was not found");
     return is_named;
 }
 
@@ -153,11 +153,13 @@ int rw_collect_feed_open(struct rw_collector *c)
 static void tell_untimed(struct rw_collector *c, const char *what, const char *why)
 {
     if (c->rules.retention_ms == 0)
-        why = "the topic's retention is not known: that needs the right DescribeConfigs";
+        why = "the topic's retention is not known: reading it requires the DescribeConfigs "
+              "permission";
     const char *name = strstr(why, "_time_");
-    rw_collect_tell(c, "lines of %s, and others like them, get the time of arrival; %.*s%s%s", what,
-                    (int)(name ? (size_t)(name - why) : strlen(why)), why, name ? "--time-" : "",
-                    name ? name + strlen("_time_") : "");
+    rw_collect_tell(
+        c, "lines of %s, and similar lines, are timestamped with the time of arrival; %.*s%s%s",
+        what, (int)(name ? (size_t)(name - why) : strlen(why)), why, name ? "--time-" : "",
+        name ? name + strlen("_time_") : "");
 }
 
 struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collect_log *log,

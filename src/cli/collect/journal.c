@@ -36,8 +36,8 @@ static void set_cursor(struct rw_collector *c, struct rw_buf *cursor, struct rw_
 static void fail_journal(struct rw_collector *c, int rc)
 {
     struct rw_collect_journal *j = &c->journal;
-    rw_collect_tell(c, "the journal can not be read: %s",
-                    rc == RW_E_NOT_FOUND ? "journalctl is not installed" : "journalctl has ended");
+    rw_collect_tell(c, "the journal cannot be read: %s",
+                    rc == RW_E_NOT_FOUND ? "journalctl is not installed" : "journalctl has exited");
     j->has_failed = c->has_skipped = true;
 }
 
@@ -123,8 +123,8 @@ static bool miss_cursor(struct rw_collector *c)
 {
     struct rw_collect_journal *j = &c->journal;
     c->files_lost++;
-    rw_cli_note(c->cli, "the journal no longer has the last entry that was read; those that it has "
-                        "removed since are lost");
+    rw_cli_note(c->cli, "the journal no longer has the last entry that was read; any later entries "
+                        "that it has removed are lost");
     /* One that follows has just caught up: another review could go round in a circle. */
     if (j->follows || !rw_collect_names_boot(text_in(&j->machine->cursor)))
         return false;

@@ -169,7 +169,7 @@ static void list_file(struct listing *l, int folder, const char *path, struct si
                                    &e.file, &e.device);
     c->wants_scan |= rc == RW_E_NOT_FOUND && s.log;
     if (rc && rc != RW_E_NOT_FOUND && rc != RW_E_INVAL) {
-        rw_collect_tell(c, "%s can not be read: %s", path, rw_code_text(rc));
+        rw_collect_tell(c, "%s cannot be read: %s", path, rw_code_text(rc));
         c->has_skipped = true;
     }
     if (rc)
@@ -302,8 +302,8 @@ static void check_driver(struct rw_collector *c, const char *folder)
     if (driver.n > 0 && !rw_str_is(driver, "json-file") && !rw_str_is(driver, "none") &&
         !(rw_str_is(driver, "journald") && c->journal.is_wanted)) {
         rw_collect_tell(c,
-                        "the container %.12s is not read, for it logs with the driver %.*s: give "
-                        "it json-file, or --exclude its folder",
+                        "the container %.12s is not read, because it uses the logging driver %.*s: "
+                        "switch to json-file, or --exclude its directory",
                         rw_collect_name_of(folder).p, driver.n, driver.p);
         c->has_skipped = true;
     }

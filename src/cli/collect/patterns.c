@@ -138,7 +138,7 @@ static bool enter(struct walk *w, const char *name, const char *rest, bool follo
                            S_ISDIR(st.st_mode);
     const bool is_state = is_folder && st.st_dev == w->state.st_dev && st.st_ino == w->state.st_ino;
     if (is_folder && w->depth >= DEPTH_MAX) {
-        rw_collect_tell(w->c, "%s is not read: it lies too deep", w->folder.s);
+        rw_collect_tell(w->c, "%s is not read: it is nested too deeply", w->folder.s);
     } else if (is_folder && !is_state && !rw_collect_is_excluded(w->c, w->folder.s)) {
         w->depth++;
         walk_on(w, rest);
@@ -203,7 +203,7 @@ DIR *rw_collect_open_folder(struct rw_collector *c, const char *path)
     rw_collect_watch_folder(c, path);
     DIR *folder = opendir(path);
     if (!folder && errno != ENOENT && errno != ENOTDIR) {
-        rw_collect_tell(c, "the folder %s can not be read: %s", path,
+        rw_collect_tell(c, "the directory %s cannot be read: %s", path,
                         rw_code_text(rw_os_code(errno)));
         c->has_skipped = true;
     }

@@ -232,7 +232,7 @@ static void refuse(struct rw_collector *c, struct turn *turn)
     struct rw_collect_trail *t = turn->parts->trail;
     const char *advice = rw_collect_is_archive(unread(c, turn)) ? " (an archive)"
                          : t->at.form == RW_COLLECT_BINARY
-                             ? "; if it is a text log, name it with --text"
+                             ? "; if it is a text log, specify it with --text"
                              : "";
     advance(c, turn, unread(c, turn).n); /* so that other content is noticed */
     t->at.is_finished = t->content.ending != NULL;
@@ -319,7 +319,7 @@ static int take_turn(struct rw_collector *c, size_t index, bool *ret_has_more, b
 static void finish_compressed(struct rw_collector *c, struct rw_collect_trail *t)
 {
     if (t->content.is_cut) {
-        rw_collect_tell(c, "%s is damaged or cut off: it was read up to byte %llu", t->path,
+        rw_collect_tell(c, "%s is corrupt or truncated: it was read up to byte %llu", t->path,
                         (unsigned long long)t->at.mark.position);
         c->has_skipped = true;
     }

@@ -132,15 +132,16 @@ static void put_spool(struct rw_collector *c, struct rw_buf *out)
     pthread_mutex_lock(&s->spool->lock);
     const uint64_t bytes = rw_lg_spool_bytes(s->spool);
     pthread_mutex_unlock(&s->spool->lock);
-    put_single(out, "spool_lines", "Lines that wait for the broker.",
+    put_single(out, "spool_lines", "Lines waiting to be sent to the broker.",
                (uint64_t)rw_collect_waiting_lines(c));
-    put_single(out, "spool_bytes", "What the spool takes on disk.", bytes);
-    put_single(out, "spool_full", "1 while reading pauses for lack of room.", s->is_full);
+    put_single(out, "spool_bytes", "Disk space used by the spool.", bytes);
+    put_single(out, "spool_full",
+               "1 while reading is paused because the spool or its disk is full.", s->is_full);
     put_single(out, "stored_lines_total", "Lines that the broker has acknowledged.",
                atomic_load(&counts->shipped));
-    put_single(out, "refused_lines_total", "Lines that the broker refused, kept as dead letters.",
+    put_single(out, "refused_lines_total", "Lines that the broker rejected, kept as dead letters.",
                atomic_load(&counts->dead));
-    put_single(out, "lost_lines_total", "Lines that were damaged in the spool.",
+    put_single(out, "lost_lines_total", "Lines that were corrupted in the spool.",
                atomic_load(&counts->lost));
     put_single(out, "doubtful_lines_total", "Lines that may be stored twice.",
                atomic_load(&counts->twice));
@@ -149,17 +150,17 @@ static void put_spool(struct rw_collector *c, struct rw_buf *out)
 void rw_collect_put_metrics(struct rw_collector *c, struct rw_buf *out)
 {
     struct row row;
-    put_head(out, "behind_bytes", "What is not read yet of a log and its rotated files.");
+    put_head(out, "behind_bytes", "Unread bytes of a log and its rotated files.");
     for (size_t at = 0; next_row(c, &at, &row);)
         put_of_log(out, "behind_bytes", row.label, row.behind);
-    put_head(out, "unreadable", "1 for each log that can not be read, or is not text.");
+    put_head(out, "unreadable", "1 for each log that cannot be read, or is not text.");
     for (size_t at = 0; next_row(c, &at, &row);)
         if (row.problem)
             put_of_log(out, "unreadable", row.label, 1);
     if (c->journal.has_failed)
         put_of_log(out, "unreadable", "journal", 1);
     put_single(out, "read_lines_total", "Lines that were read.", c->lines_read);
-    put_single(out, "lost_files_total", "Files that were gone before their end was read.",
+    put_single(out, "lost_files_total", "Files that disappeared before they were read to the end.",
                c->files_lost);
     put_spool(c, out);
 }

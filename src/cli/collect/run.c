@@ -123,7 +123,7 @@ static int await_delivery(struct rw_collector *c, struct delivery *d)
     if (rw_cli_interrupted())
         return RW_EXIT_INTERRUPTED;
     if (rw_collect_waiting_lines(c) > 0 || c->store.is_full)
-        return rw_cli_fail(c->cli, RW_EXIT_UNREACHABLE, "the next run goes on with them",
+        return rw_cli_fail(c->cli, RW_EXIT_UNREACHABLE, "the next run sends them",
                            "not all lines could be sent; %lld wait in the spool",
                            (long long)rw_collect_waiting_lines(c));
     const struct rw_lg_ship_counts *counts = rw_lg_shipper_counts(c->store.shipper);
@@ -154,8 +154,8 @@ int rw_collect_run(struct rw_collector *c)
     if (c->failure == RW_E_NOMEM)
         return rw_cli_out_of_memory(c->cli);
     if (c->failure)
-        return rw_cli_fail(c->cli, RW_EXIT_FAILED, "the next start goes on from the last commit",
-                           "the state in %s can not be written: %s", c->state,
+        return rw_cli_fail(c->cli, RW_EXIT_FAILED, "the next start resumes from the last commit",
+                           "the state in %s cannot be written: %s", c->state,
                            rw_code_text(c->failure));
     return c->exits ? await_delivery(c, &d) : RW_EXIT_OK;
 }

@@ -68,13 +68,13 @@ static void give_up(struct rw_collector *c, struct rw_collect_trail *t)
                     t->path, position);
     } else if (may_have_grown && t->end_scan == 1) {
         rw_cli_note(c->cli,
-                    "%s was deleted or truncated while no collector ran: all %llu bytes that it "
-                    "was last seen with were read",
+                    "%s was deleted or truncated while no collector ran: all %llu bytes of its "
+                    "last known size were read",
                     t->path, position);
     } else if (rw_collect_exists(t->log->path) && (may_have_grown || has_left_no_trace(c, t))) {
         rw_collect_tell(c,
-                        "%s has begun anew, and no copy of it is found: if it is rotated, collect "
-                        "its rotated files too, or lines may be missed",
+                        "%s was truncated or replaced, and no copy of it is found: if it is "
+                        "rotated, collect its rotated files too, or lines may be missed",
                         t->log->path);
     }
 }

@@ -15,7 +15,7 @@
 
 enum { STOP_DRAIN_MS = 2000 };
 
-#define ANEW_HINT "without the file %s/positions, every file is read again from its start"
+#define ANEW_HINT "if you delete %s/positions, every file is read again from the beginning"
 
 int rw_collect_lock_state(struct rw_collector *c)
 {
@@ -29,10 +29,11 @@ int rw_collect_lock_state(struct rw_collector *c)
     if (!rc)
         rc = rw_file_lock_in(rw_os_env(), c->state, ".lock", &c->store.lock);
     if (rc == RW_E_LOCKED)
-        return rw_cli_fail(c->cli, RW_EXIT_EXISTS, "give it all files, or this one another --state",
+        return rw_cli_fail(c->cli, RW_EXIT_EXISTS,
+                           "let that collector read all files, or give this one another --state",
                            "another collector uses %s", c->state);
-    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, "--state DIR names another folder",
-                            "%s can not be written: %s", c->state, rw_code_text(rc))
+    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, "choose another directory with --state DIR",
+                            "%s cannot be written: %s", c->state, rw_code_text(rc))
               : RW_EXIT_OK;
 }
 
@@ -159,12 +160,12 @@ int rw_collect_load_state(struct rw_collector *c)
     rw_buf_deinit(&file);
     if (rc == RW_E_NOT_FOUND && c->only_looks)
         return rw_cli_fail(c->cli, RW_EXIT_NOT_FOUND, "give the collector's --topic or --state",
-                           "no collector has run with the state %s", c->state);
+                           "no collector has run with the state directory %s", c->state);
     snprintf(hint, sizeof(hint), ANEW_HINT, c->state);
     if (rc && rc != RW_E_NOT_FOUND)
         return rw_cli_fail(
             c->cli, RW_EXIT_FAILED, rc == RW_E_CORRUPT ? hint : NULL, "%s: %s", path.s,
-            rc == RW_E_UNSUPPORTED ? "a later version has written it" : rw_code_text(rc));
+            rc == RW_E_UNSUPPORTED ? "it was written by a later version" : rw_code_text(rc));
     sort_out_logs(c);
     return RW_EXIT_OK;
 }
@@ -184,8 +185,7 @@ static int cut_back(struct rw_collector *c)
                            "%s/positions is older than the spool beside it", c->state);
     if (!rc && rw_log_end(lane->log) < s->earlier_end) {
         lane->at.producer_id = RW_NO_PRODUCER_ID; /* new lines must not pass for those */
-        rw_cli_note(c->cli,
-                    "the spool in %s was damaged or removed: lines that waited in it are lost",
+        rw_cli_note(c->cli, "the spool in %s was corrupted or removed: its unsent lines are lost",
                     c->state);
     }
     if (!rc)

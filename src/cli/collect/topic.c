@@ -37,12 +37,12 @@ static int create(struct rw_collect_topic *t, struct rw_arena *arena)
                           rw_build_create_topics(arena, &topic, 1, false), &response);
     const struct rw_create_topics_response *m = rc ? NULL : response;
     if (m && m->n_topics == 1 && m->topics->error_code && rw_kerr_retriable(m->topics->error_code))
-        return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s can not be created yet: %s",
+        return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s cannot be created yet: %s",
                               t->name, rw_kerr_name(m->topics->error_code));
     if (rc || (rc = rw_cluster_get_topic(t->client.cluster, t->name, true, &made, &t->client.err)))
         return rc;
     if (m && m->n_topics == 1 && m->topics->error_code != RW_KERR_TOPIC_ALREADY_EXISTS)
-        rw_cli_note(t->client.cli, "created the topic %s, which has no masks", t->name);
+        rw_cli_note(t->client.cli, "created the topic %s, which has no masking rules", t->name);
     return RW_OK;
 }
 
@@ -50,8 +50,9 @@ static int create(struct rw_collect_topic *t, struct rw_arena *arena)
 static int miss(struct rw_collect_topic *t)
 {
     t->client.err = (struct rw_client_err){0};
-    return rw_client_fail(&t->client.err, RW_E_NOT_FOUND,
-                          "topic %s is gone: restore it, or create it with its masks", t->name);
+    return rw_client_fail(
+        &t->client.err, RW_E_NOT_FOUND,
+        "topic %s no longer exists: restore it, or recreate it with its masking rules", t->name);
 }
 
 static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct rw_str text,
@@ -191,7 +192,7 @@ int rw_collect_topic_open(struct rw_collector *c)
     t->client.dialer.canceled_arg = t;
     t->has_thread = rw_lg_start_thread(&t->thread, keep_asking, t) == RW_OK;
     return t->has_thread ? RW_EXIT_OK
-                         : rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "no thread can be started");
+                         : rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "cannot start a thread");
 }
 
 bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules)

@@ -397,7 +397,7 @@ int rw_collect_verify(struct rw_collector *c, struct rw_collect_trail *t)
 
 static void tell_blame(struct rw_collector *c, const char *path, const struct rw_collect_blame *b)
 {
-    rw_collect_tell(c, "%s can not be read: %s%s%s", path, b->why,
+    rw_collect_tell(c, "%s cannot be read: %s%s%s", path, b->why,
                     b->link[0] ? "; to allow that, use `chown -h root` on " : "", b->link);
 }
 

@@ -7,7 +7,7 @@
 
 static void tell_shortage(struct rw_collector *c, const char *setting)
 {
-    rw_collect_tell(c, "some files are only looked at every few seconds: raise fs.inotify.%s",
+    rw_collect_tell(c, "some files are only polled every few seconds: raise fs.inotify.%s",
                     setting);
 }
 

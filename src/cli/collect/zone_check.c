@@ -67,12 +67,12 @@ void rw_collect_check_zone(struct rw_collector *c, size_t index, struct rw_slice
         t->log->is_in_utc = zone == RW_COLLECT_ZONE_UTC;
     if (zone == RW_COLLECT_ZONE_UTC)
         rw_collect_tell(c,
-                        "timestamps in %s are read as UTC, which fits the file's modification "
+                        "timestamps in %s are read as UTC, which matches the file's modification "
                         "time; --time-zone overrides this",
                         t->log->label);
     else if (zone == RW_COLLECT_ZONE_OTHER)
         rw_collect_tell(c,
-                        "timestamps in %s do not fit the file's modification time: set "
+                        "timestamps in %s do not match the file's modification time: set "
                         "--time-zone if the program does not use the host's time zone",
                         t->log->label);
 }

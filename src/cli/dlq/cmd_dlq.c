@@ -21,7 +21,9 @@ static int take_range(struct rw_cli *cli, struct rw_offset_range *ret)
     const char *text = rw_cli_string(cli, "offset", "start");
     if (rw_parse_offsets(text, rw_wall_ms(rw_os_env()->clock), ret))
         return RW_EXIT_OK;
-    return rw_cli_usage(cli, "\"%s\" is no offset: start, 47, +10, -10, 5:10, @-1h, @t1:t2", text);
+    return rw_cli_usage(
+        cli, "\"%s\" is not a valid offset; examples: start, 47, +10, -10, 5:10, @-1h, @t1:t2",
+        text);
 }
 
 /* ---- list ---- */
@@ -126,7 +128,7 @@ static int list_work(struct rw_cli *cli, struct rw_cli_client *c, struct rw_aren
     struct rw_json j;
     (void)arena;
     if (rw_cli_int(cli, "scan", 0) < 0)
-        return rw_cli_usage(cli, "--scan is a number of records: 0 or more");
+        return rw_cli_usage(cli, "--scan must be a number of records: 0 or more");
     int exit_code = rw_dead_places(c, &places), rc = RW_OK;
     rw_table_init(&table, names);
     if (rw_cli_json(cli))
@@ -302,7 +304,7 @@ static int show_work(struct rw_cli *cli, struct rw_cli_client *c, struct rw_aren
     (void)arena;
     int exit_code = take_range(cli, &range), rc = RW_OK;
     if (rw_cli_int(cli, "num", 0) < 0)
-        exit_code = rw_cli_usage(cli, "--num is a number of letters: 0 or more");
+        exit_code = rw_cli_usage(cli, "--num must be a number of dead letters: 0 or more");
     if (!exit_code)
         exit_code = rw_dead_places(c, &places);
     for (int i = 0; i < places.topics.n && !exit_code && !rc; i++) {
@@ -316,9 +318,10 @@ static int show_work(struct rw_cli *cli, struct rw_cli_client *c, struct rw_aren
     if (rc)
         exit_code = rw_cli_client_fail(c, rc);
     if (!exit_code && !s.shown)
-        rw_cli_note(cli, "no dead letters there");
+        rw_cli_note(cli, "no dead letters found");
     else if (!exit_code && !s.reasons)
-        rw_cli_note(cli, "none of these records says why: these may be no dead letters");
+        rw_cli_note(cli,
+                    "none of these records has a failure reason: they may not be dead letters");
     rw_dead_places_deinit(&places);
     return exit_code;
 }
@@ -326,8 +329,8 @@ static int show_work(struct rw_cli *cli, struct rw_cli_client *c, struct rw_aren
 /* ---- the commands ---- */
 
 static const struct rw_option list_options[] = {
-    {"scan", 0, RW_OPT_INT, "N",
-     "look at the first N records for reasons and times (default 100000)", NULL},
+    {"scan", 0, RW_OPT_INT, "N", "scan the first N records for reasons and times (default 100000)",
+     NULL},
     RW_OPTION_SPOOL,
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
@@ -338,16 +341,16 @@ const struct rw_command rw_cmd_dlq_list = {
     .operands_complete = "topic",
     .operands_min = 0,
     .operands_max = -1,
-    .summary = "list topics of dead letters, with the reasons",
-    .text = "Without TOPIC: all topics whose name ends in .dlq, -dlq, -dlt or .DLT.",
+    .summary = "list dead-letter topics and failure reasons",
+    .text = "Without TOPIC, lists all topics whose names end in .dlq, -dlq, -dlt or .DLT.",
     .options = list_options,
     .run_with_client = list_work,
 };
 
 static const struct rw_option show_options[] = {
-    {"num", 'n', RW_OPT_INT, "N", "show N letters at most", NULL},
+    {"num", 'n', RW_OPT_INT, "N", "show at most N dead letters", NULL},
     {"offset", 'o', RW_OPT_STRING, "OFFSET",
-     "where to begin and end, as in rollway consume (default start)", "start|end|:end"},
+     "offset range to read, as in rollway consume (default start)", "start|end|:end"},
     RW_OPTION_SPOOL,
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
@@ -362,12 +365,10 @@ const struct rw_command rw_cmd_dlq_show = {
     .operands_complete = "topic",
     .operands_min = 0,
     .operands_max = -1,
-    .summary = "show dead letters: why, from where, key, value, headers",
-    .text = "Ends at the end of what is there now. With --json a letter is a line: topic, "
-            "partition, offset, "
-            "timestamp, reason, code, source (topic, partition, offset, time_ms), replayed, key, "
-            "value, "
-            "headers.",
+    .summary = "show dead letters with their failure reason and source",
+    .text = "Exits at the current end of the topic. With --json, each dead letter is one line with "
+            "these fields: topic, partition, offset, timestamp, reason, code, source (topic, "
+            "partition, offset, time_ms), replayed, key, value, headers.",
     .options = show_options,
     .examples = show_examples,
     .run_with_client = show_work,

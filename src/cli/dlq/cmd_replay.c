@@ -105,8 +105,8 @@ static int check_conditions(struct rw_cli *cli)
         struct rw_str condition = rw_str(text);
         if (!take_field(&(struct rw_dead_letter){0}, &condition))
             return rw_cli_usage(cli,
-                                "--where is NAME=VALUE with one of reason, code, topic, partition, "
-                                "offset, not \"%s\"",
+                                "--where must be NAME=VALUE with one of reason, code, topic, "
+                                "partition, offset, not \"%s\"",
                                 text);
     }
     return RW_EXIT_OK;
@@ -196,7 +196,7 @@ static int64_t retention_of(const struct replay *r, const char *topic)
     if (rw_topic_setting(r->target.cluster, topic, "retention.ms", &ms))
         return ms;
     rw_cli_note(r->cli, "cannot read retention.ms of %s (DescribeConfigs): %s", topic,
-                gives_new_time(r) ? "all records get the present time"
+                gives_new_time(r) ? "all records get the current time as their timestamp"
                                   : "retention may delete old records unread; see --new-time");
     return RETENTION_UNKNOWN;
 }
@@ -243,7 +243,7 @@ static int end_round(struct replay *r)
         noted = rw_dead_replayed_save(&r->progress);
     if (noted)
         return rw_client_fail(&r->client->err, noted,
-                              "what was replayed could not be noted in %s: %s", r->progress.path,
+                              "could not save the replay progress in %s: %s", r->progress.path,
                               rw_code_text(noted));
     if (!rc && r->code) {
         r->client->err = r->why;
@@ -350,7 +350,8 @@ static int remove_from_topic(struct replay *r)
         const int64_t until = rw_dead_replayed_until(&r->progress, i, r->place.starts[i]);
         rw_arena_reset(r->arena);
         if (until != r->place.starts[i])
-            rc = rw_admin_trim(&r->client->admin, t, i, until, "remove replayed letters", r->arena);
+            rc = rw_admin_trim(&r->client->admin, t, i, until, "remove replayed dead letters",
+                               r->arena);
     }
     return rc;
 }
@@ -433,22 +434,22 @@ static int open_progress(struct replay *r)
     if (rc == RW_E_LOCKED)
         return rw_client_fail(&r->client->err, rc, "another replay of %s is under way",
                               r->place.topic);
-    return rc ? rw_client_fail(
-                    &r->client->err, rc,
-                    "the note of what was replayed, %s: %s (--progress FILE names another)", path,
-                    rw_code_text(rc))
+    return rc ? rw_client_fail(&r->client->err, rc,
+                               "replay progress file %s: %s (choose another with --progress FILE)",
+                               path, rw_code_text(rc))
               : RW_OK;
 }
 
 static void summarize(struct replay *r)
 {
     if (r->empty)
-        rw_cli_note(r->cli, "%" PRId64 " were left out: they have no copy of their record",
+        rw_cli_note(r->cli, "%" PRId64 " were skipped: they contain no copy of the original record",
                     r->empty);
     if (r->expiring)
         rw_cli_note(r->cli, "%" PRId64 " %s", r->expiring,
                     gives_new_time(r)
-                        ? "got the present time, or retention would soon delete them"
+                        ? "got the current time as their timestamp, because retention would "
+                          "otherwise delete them soon"
                         : "are so old that retention may delete them unread; see --new-time");
     if (rw_cli_json(r->cli)) {
         struct rw_json j = rw_json_begin_object(rw_cli_out(r->cli), 0);
@@ -515,16 +516,16 @@ static int replay_with_client(struct rw_cli *cli, struct rw_cli_client *c, struc
                        .most = rw_cli_int(cli, "num", -1)};
     int exit_code = check_conditions(cli);
     if (!exit_code && (r.from < 0 || r.until < 0))
-        exit_code = rw_cli_usage(cli, "--from and --until are offsets: 0 or more");
+        exit_code = rw_cli_usage(cli, "--from and --until must be offsets: 0 or more");
     if (!exit_code && rw_cli_int(cli, "num", 0) < 0)
-        exit_code = rw_cli_usage(cli, "--num is a number of letters: 0 or more");
+        exit_code = rw_cli_usage(cli, "--num must be a number of dead letters: 0 or more");
     if (!exit_code)
         exit_code = rw_cli_client_init(&r.target, cli, 0);
     if (!exit_code)
         exit_code = rw_dead_places(c, &places);
     if (!exit_code && places.topics.n > 1)
-        exit_code =
-            rw_cli_usage(cli, "%s is there more than once: name one spool", places.topics.v[0]);
+        exit_code = rw_cli_usage(cli, "%s exists in more than one spool: specify one spool",
+                                 places.topics.v[0]);
     if (exit_code || places.topics.n == 0) {
         rw_cli_client_deinit(&r.target);
         rw_dead_places_deinit(&places);
@@ -553,29 +554,30 @@ static int replay_with_client(struct rw_cli *cli, struct rw_cli_client *c, struc
 }
 
 static const struct rw_option options[] = {
-    {"to", 0, RW_OPT_STRING, "TOPIC", "to this topic instead of the one they came from", "topic"},
+    {"to", 0, RW_OPT_STRING, "TOPIC", "send to this topic instead of the source topic", "topic"},
     {"where", 'w', RW_OPT_LIST, "NAME=VALUE",
-     "only letters with this reason, code, topic, partition or offset; all that are given must "
-     "hold",
+     "only dead letters with this reason, code, topic, partition or offset; all conditions must "
+     "match",
      NULL},
-    {"from", 0, RW_OPT_INT, "OFFSET", "only from this offset of the dead letters", NULL},
-    {"until", 0, RW_OPT_INT, "OFFSET", "only up to this one, without it", NULL},
-    {"num", 'n', RW_OPT_INT, "N", "replay N letters at most", NULL},
-    {"dry-run", 0, RW_OPT_FLAG, NULL, "send nothing: print what would go where", NULL},
-    {"again", 0, RW_OPT_FLAG, NULL, "also what was replayed before", NULL},
+    {"from", 0, RW_OPT_INT, "OFFSET", "start at this offset of the dead-letter topic", NULL},
+    {"until", 0, RW_OPT_INT, "OFFSET", "stop before this offset", NULL},
+    {"num", 'n', RW_OPT_INT, "N", "replay at most N dead letters", NULL},
+    {"dry-run", 0, RW_OPT_FLAG, NULL, "print each record's destination without sending it", NULL},
+    {"again", 0, RW_OPT_FLAG, NULL, "include dead letters that were already replayed", NULL},
     {"new-time", 0, RW_OPT_FLAG, NULL,
-     "give the present time to records that retention would soon delete", NULL},
+     "set the timestamp to now on records that retention would soon delete", NULL},
     {"remove", 0, RW_OPT_FLAG, NULL,
-     "then delete the letters up to the first one that was not replayed", NULL},
-    {"progress", 0, RW_OPT_STRING, "FILE", "the note of what was replayed", "file"},
+     "afterwards, delete the dead letters before the first one that was not replayed", NULL},
+    {"progress", 0, RW_OPT_STRING, "FILE", "the file that stores replay progress", "file"},
     RW_OPTION_SPOOL,
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
-    {"rollway dlq replay orders.dlq --dry-run", "what would go where"},
-    {"rollway dlq replay orders.dlq --where code=parse_error", "those that could not be parsed"},
+    {"rollway dlq replay orders.dlq --dry-run", "show each record's destination"},
+    {"rollway dlq replay orders.dlq --where code=parse_error",
+     "replay the records that could not be parsed"},
     {"rollway dlq replay app-logs.dlq --spool /var/lib/rollway/spool --remove",
-     "what a broker appender kept, and then away with it"},
+     "replay the dead letters in a broker appender's spool, then delete them"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_dlq_replay = {
@@ -584,31 +586,24 @@ const struct rw_command rw_cmd_dlq_replay = {
     .operands_complete = "topic",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "send dead letters to where they came from",
-    .text =
-        "Key, value, time and headers are as they were, without the headers rollway.dlq.*, but "
-        "with rollway.dlq.replayed, which counts: a letter that comes back shows it. The partition "
-        "is that "
-        "it came from, where the topic has it; with --to, that of the key. With --new-time or "
-        "--remove, a record older than half of its topic's retention.ms gets the present time, and "
-        "its own in the header "
-        "rollway.dlq.timestamp.\n"
-        "\n"
-        "Letters of Spring, Kafka Connect and Kafka Streams are replayed by their own headers, "
-        "which are removed likewise.\n"
-        "\n"
-        "What was acknowledged is noted, durably, so that a second replay does not send it again "
-        "(one that was killed "
-        "repeats up to 1,000 letters): in $XDG_STATE_HOME/rollway/dlq (root: "
-        "/var/lib/rollway/spool/dlq, else "
-        "~/.local/state/rollway/dlq) by cluster and topic, for a spool beside the log. The note is "
-        "of this machine: "
-        "where several people replay, use --remove, or --progress with a file that they share.\n"
-        "\n"
-        "Letters stay in their topic, unless --remove is given: then those are deleted that lie "
-        "before the first one "
-        "that was not replayed, in each partition. Exit status 7: some letters could not be "
-        "replayed.",
+    .summary = "send dead letters back to their source topics",
+    .text = "Records keep their key, value, timestamp and headers. The rollway.dlq.* headers are "
+            "removed, except for rollway.dlq.replayed, which counts how often the record has been "
+            "replayed. A record goes to its source partition if that exists. With --to, its key "
+            "selects the partition. With --new-time or --remove, a record older than half of its "
+            "topic's retention.ms gets the current time, and the original timestamp is stored in "
+            "the header rollway.dlq.timestamp.\n\n"
+            "Dead letters from Spring, Kafka Connect and Kafka Streams are replayed using those "
+            "frameworks' headers, which are also removed.\n\n"
+            "Progress is stored durably, so a second replay skips acknowledged records. If a "
+            "replay is killed, up to 1,000 records may be duplicated. Progress is stored per "
+            "cluster and topic in $XDG_STATE_HOME/rollway/dlq (root: /var/lib/rollway/spool/dlq, "
+            "otherwise ~/.local/state/rollway/dlq). For a spool, it is stored next to the log. The "
+            "progress file is local to this machine. If several people replay a topic, use "
+            "--remove, or --progress with a shared file.\n\n"
+            "Dead letters stay in their topic unless --remove is given. In each partition, "
+            "--remove deletes the dead letters before the first one that was not replayed. The "
+            "exit status is 7 if some dead letters could not be replayed.",
     .options = options,
     .examples = examples,
     .run_with_client = replay_with_client,

@@ -225,7 +225,7 @@ static int read_topic(struct reading *r)
         else if (n == 0 && rw_cli_interrupted())
             rc = RW_E_CANCELED;
         else if (n == 0 && c->cluster->deadline_us <= rw_cluster_now(c->cluster))
-            rc = rw_client_fail(&c->err, RW_E_TIMEOUT, "the time limit passed");
+            rc = rw_client_fail(&c->err, RW_E_TIMEOUT, "timed out");
         else if (n == 1 && got.record.offset < r->to[got.i])
             rc = give_consumed(r, &got);
         int32_t first = n == 1 ? got.i : 0, last = n == 1 ? got.i + 1 : r->place->n_partitions;

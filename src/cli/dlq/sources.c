@@ -106,7 +106,7 @@ int rw_dead_places(struct rw_cli_client *c, struct rw_dead_places *ret)
     if (!exit_code && ret->topics.n == 0)
         rw_cli_note(
             c->cli,
-            "no dead letters%s: topics of them have names that end in %s, -dlq, -dlt or .DLT",
+            "no dead letters%s: the names of dead-letter topics end in %s, -dlq, -dlt or .DLT",
             spool ? " there" : "", RW_DLQ_SUFFIX);
     return exit_code;
 }

@@ -19,5 +19,5 @@ const char *rw_dead_dir(const struct rw_dead_places *p, int i);
 #define RW_OPTION_SPOOL                                                                            \
     {                                                                                              \
         "spool", 0, RW_OPT_STRING, "DIR",                                                          \
-            "the dead letters that a broker appender keeps in its spool, instead of topics", "dir" \
+            "read dead letters from a broker appender's spool instead of from topics", "dir"       \
     }

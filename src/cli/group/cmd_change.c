@@ -36,7 +36,7 @@ static int select_topic(struct rw_cli_client *client, const char *text, struct r
     int rc = topic ? RW_OK : rw_client_no_memory(&client->err);
     if (name.n == 0 || (text[name.n] && !rw_parse_partitions(text + name.n + 1, &given)))
         rc = rw_client_fail(&client->err, RW_E_INVAL,
-                            "--topic is TOPIC or TOPIC:0,2,5-7, not \"%s\"", text);
+                            "--topic must be TOPIC or TOPIC:0,2,5-7, not \"%s\"", text);
     if (rc == RW_OK)
         rc = rw_cluster_get_topic(client->cluster, topic, false, &t, &client->err);
     for (int i = 0; rc == RW_OK && i < (given.n ? given.n : t->n_partitions); i++) {
@@ -86,8 +86,10 @@ static int read_target(struct rw_cli *cli, struct reset *r)
         return RW_EXIT_OK;
     if (!rw_parse_offsets(to, rw_wall_ms(rw_os_env()->clock), &range) ||
         range.to.kind != RW_POINT_NONE)
-        return rw_cli_usage(cli, "\"%s\" is no offset: start, end, 47, +10, -10, @-1h, @2026-01-31",
-                            to);
+        return rw_cli_usage(
+            cli,
+            "\"%s\" is not a valid offset; examples: start, end, 47, +10, -10, @-1h, @2026-01-31",
+            to);
     r->to = range.from;
     return RW_EXIT_OK;
 }
@@ -137,9 +139,9 @@ static int choose_partitions(struct reset *r)
             r->plan.v[n++] = r->plan.v[i];
     r->plan.n = n;
     if (rc == RW_OK && n == 0) {
-        rc = rw_client_fail(&r->client->err, RW_E_NOT_FOUND, "group %s has no offsets to go by",
+        rc = rw_client_fail(&r->client->err, RW_E_NOT_FOUND, "group %s has no committed offsets",
                             r->source.name);
-        rw_client_hint(&r->client->err, "--topic with --to sets the first ones");
+        rw_client_hint(&r->client->err, "set initial offsets with --topic and --to");
     }
     return rc;
 }
@@ -173,9 +175,9 @@ static int judge_number(struct reset *r)
     if (end > number / 2)
         return rw_client_fail(
             &r->client->err, RW_E_INVAL,
-            "%" PRId64 " may be a time, or an offset beyond the end: say --to @%s or --to end",
+            "%" PRId64 " may be a time, or an offset beyond the end: use --to @%s or --to end",
             number, rw_format_time(ms, time));
-    rw_cli_note(r->client->cli, "%" PRId64 " is taken for the time %s", number,
+    rw_cli_note(r->client->cli, "%" PRId64 " is interpreted as the time %s", number,
                 rw_format_time(ms, time));
     r->to = (struct rw_offset_point){RW_POINT_TIME, ms};
     return RW_OK;
@@ -269,8 +271,8 @@ static int reset_group(struct rw_cli *cli, struct rw_cli_client *client, struct 
         print_plan_table(cli, &r);
     if (rw_cli_has(cli, "to-group") && rw_str_is(r.source.type, "share"))
         rw_cli_note(cli,
-                    "%s begins at the oldest unfinished records of %s, so finished ones behind "
-                    "those come again; settings are not copied (rollway group config)",
+                    "%s starts at the oldest unfinished records of %s, so later records that were "
+                    "finished are delivered again; settings are not copied (rollway group config)",
                     g.name, r.source.name);
     if (rw_cli_has(cli, "dry"))
         rw_cli_note(cli, "nothing is changed (--dry)%s",
@@ -345,22 +347,23 @@ static int run_delete(struct rw_cli *cli)
     char question[400];
     snprintf(question, sizeof(question), "delete %s offsets of group %s%s?",
              rw_cli_has(cli, "topic") ? "these" : "all", rw_cli_operand(cli, 0),
-             rw_cli_operand_count(cli) > 1 ? " and the others named" : "");
+             rw_cli_operand_count(cli) > 1 ? " and the other groups given" : "");
     int rc = rw_cli_has(cli, "dry") ? RW_EXIT_OK : rw_cli_confirm(cli, question);
     return rc == RW_EXIT_OK ? rw_cli_with_client(cli, RW_CLI_TIMEOUT_MS, delete_groups) : rc;
 }
 
 static const struct rw_option reset_options[] = {
     {"to", 0, RW_OPT_STRING, "OFFSET", "start, end, 47, +10, -10, @-1h, @2026-01-31", "start|end"},
-    {"shift", 0, RW_OPT_INT, "N", "N after the committed offset; before it if negative", NULL},
-    {"to-group", 0, RW_OPT_STRING, "GROUP", "where that group is", "group"},
-    {"topic", 't', RW_OPT_LIST, "TOPIC[:LIST]", "only this, e.g. orders:0,2; may be repeated",
-     "topic"},
+    {"shift", 0, RW_OPT_INT, "N", "move the committed offset by N; negative values move it back",
+     NULL},
+    {"to-group", 0, RW_OPT_STRING, "GROUP", "copy the committed offsets of this group", "group"},
+    {"topic", 't', RW_OPT_LIST, "TOPIC[:LIST]",
+     "only this topic or these partitions, e.g. orders:0,2; may be repeated", "topic"},
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what would change", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example reset_examples[] = {
-    {"rollway group reset billing --to @-2h --dry", "what reading two hours again would mean"},
+    {"rollway group reset billing --to @-2h --dry", "preview a rewind by two hours"},
     {"rollway group reset billing -t orders:3 --shift 1", "skip one record"},
     {"rollway group reset saved --to-group billing", "keep a copy of billing's offsets"},
     {NULL, NULL}};
@@ -372,18 +375,16 @@ const struct rw_command rw_cmd_group_reset = {
     .operands_complete = "group",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "move a group's committed offsets",
+    .summary = "reset a group's committed offsets",
     .text =
-        "The group must have no members. Without --topic, all topics in which it has offsets "
-        "are reset. With --topic or --to-group, a group that does not exist is made: a share group "
-        "if it has settings of one, or is a copy of one.\n"
-        "\n"
-        "--to is read as -o of rollway consume: +10 counts from the start, -10 from the end. An "
-        "offset outside a partition becomes its start or end. But a number far beyond all ends "
-        "that "
-        "is a Unix time, such as 1622505600 or 1622505600000, means that time, as in rpk. "
-        "--shift and --to-group leave out "
-        "partitions without an offset to go by.",
+        "The group must have no members. Without --topic, all topics in which it has committed "
+        "offsets are reset. With --topic or --to-group, a missing group is created. It is created "
+        "as a share group if it has share group settings or is copied from a share group.\n\n"
+        "--to has the syntax of rollway consume -o: +10 counts from the start, -10 from the end. "
+        "An out-of-range offset is clamped to the partition's start or end. However, a number far "
+        "beyond all end offsets that is a valid Unix time, such as 1622505600 or 1622505600000, is "
+        "treated as a time, as in rpk. --shift and --to-group skip partitions without a committed "
+        "offset.",
     .options = reset_options,
     .examples = reset_examples,
     .run_with_client = reset_group,
@@ -391,14 +392,15 @@ const struct rw_command rw_cmd_group_reset = {
 };
 
 static const struct rw_option delete_options[] = {
-    {"topic", 't', RW_OPT_LIST, "TOPIC[:LIST]", "only the offsets in this; may be repeated",
-     "topic"},
-    {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"topic", 't', RW_OPT_LIST, "TOPIC[:LIST]",
+     "delete only the offsets for this topic; may be repeated", "topic"},
+    {"dry", 0, RW_OPT_FLAG, NULL, "validate the request without changing anything", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example delete_examples[] = {
-    {"rollway group delete billing -t refunds", "end the lag in a topic that it no longer reads"},
+    {"rollway group delete billing -t refunds",
+     "clear the lag for a topic that the group no longer reads"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_group_delete = {
@@ -409,8 +411,8 @@ const struct rw_command rw_cmd_group_delete = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "delete groups, or their offsets in some topics",
-    .text = "A group must have no members; with --topic, none that subscribe to the topic. Asks on "
-            "a terminal; elsewhere --yes is needed.",
+    .text = "The group must have no members. With --topic, it must have no members that subscribe "
+            "to that topic. Asks for confirmation on a terminal. Otherwise, --yes is required.",
     .options = delete_options,
     .examples = delete_examples,
     .run = run_delete,

@@ -247,7 +247,7 @@ static void print_list(struct rw_cli *cli, const struct rw_group_list *l)
         rw_cli_note(cli, "%s",
                     topic || rw_cli_has(cli, "state")
                         ? "no group matches"
-                        : "no groups; rollway consume TOPIC -g GROUP makes one");
+                        : "no groups; rollway consume TOPIC -g GROUP creates one");
     }
     print_table(cli, &table);
 }
@@ -257,7 +257,7 @@ static int list_groups(struct rw_cli *cli, struct rw_cli_client *client, struct 
     const char *state = rw_cli_string(cli, "state", NULL);
     struct rw_group_list l;
     if (state && !is_a_state(state))
-        return rw_cli_usage(cli, "--state is one of " STATES ", not '%s'", state);
+        return rw_cli_usage(cli, "--state must be one of " STATES ", not '%s'", state);
     arena->limit = LIST_MEMORY;
     int rc = rw_group_list_ask(client->cluster, arena, &l, &client->err);
     if (rc == RW_OK && state)
@@ -312,7 +312,7 @@ static const struct rw_option list_options[] = {
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example list_examples[] = {
-    {"rollway group list -t orders", "who reads orders, and how far behind"},
+    {"rollway group list -t orders", "the groups that read orders, with their lag"},
     {"rollway group list -s empty", "groups without members"},
     {NULL, NULL}};
 
@@ -321,9 +321,9 @@ const struct rw_command rw_cmd_group_list = {
     .aliases = "groups list, group ls",
     .summary = "list consumer groups with their lag",
     .text =
-        "LAG is the sum over a group's partitions, TIME-LAG the largest among them. A partition "
-        "without a commit counts from its start. What cannot be found out is -, and is named on "
-        "standard error; the exit status is 7 then.",
+        "LAG is the sum over a group's partitions, and TIME-LAG is the maximum. The lag of a "
+        "partition without a committed offset is counted from its start. A value that cannot be "
+        "determined is shown as - and reported on standard error, and the exit status is then 7.",
     .options = list_options,
     .examples = list_examples,
     .run_with_client = list_groups,
@@ -331,7 +331,8 @@ const struct rw_command rw_cmd_group_list = {
 };
 
 static const struct rw_example describe_examples[] = {
-    {"rollway group describe billing", "its members, and where it is in each partition"},
+    {"rollway group describe billing",
+     "show the members, and the committed offset in each partition"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_group_describe = {
@@ -342,14 +343,13 @@ const struct rw_command rw_cmd_group_describe = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "show a group's members, offsets and lag",
-    .text =
-        "LAG counts the offsets from the committed one, or from the start of the partition if "
-        "that is later, to the end. Transaction markers and compacted records have offsets "
-        "too. TIME-LAG is the age of the first unread record by its timestamp, and 0 when there "
-        "is none. Both are - where nothing is committed. For the group, such a partition counts "
-        "from its start, unless the group has no commit at all.\n"
-        "\n"
-        "--plain prints the partitions only, with TIME-LAG in milliseconds.",
+    .text = "LAG is the number of offsets from the committed offset, or from the log start offset "
+            "if that is higher, to the end of the partition. It includes the offsets of "
+            "transaction markers and of records removed by compaction. TIME-LAG is the age of the "
+            "first unread record according to its timestamp, or 0 if there is none. Both are shown "
+            "as - for a partition without a committed offset. The group's total counts such a "
+            "partition from its start, unless the group has no committed offsets at all.\n\n"
+            "--plain prints the partitions only, with TIME-LAG in milliseconds.",
     .examples = describe_examples,
     .run_with_client = describe_group,
     .timeout_ms = RW_CLI_TIMEOUT_MS,

@@ -42,7 +42,7 @@ int rw_cli_member_init(struct rw_cli_member *m, struct rw_cli *cli,
                                             .session_timeout_ms = (int32_t)session_ms,
                                             .heartbeat_us = HEARTBEAT_US};
     if (session_ms < 2000 || session_ms > 86400000)
-        return rw_cli_usage(cli, "--session-timeout is 2s to 1d");
+        return rw_cli_usage(cli, "--session-timeout must be 2s to 1d");
     if (!*options.group || (options.instance_id && !*options.instance_id))
         return rw_cli_usage(cli, "--%s is empty", *options.group ? "instance-id" : "group");
     *m = (struct rw_cli_member){.watch = {HEARTBEAT_US, stay_in_group, leave_group, m}};
@@ -66,13 +66,13 @@ int rw_cli_member_join(struct rw_cli_member *m, struct rw_client_err *err)
 {
     int rc = rw_membership_join(&m->membership, err);
     if (rc == RW_E_BROKER && err->kafka == RW_KERR_INVALID_SESSION_TIMEOUT)
-        rw_client_hint(err, "give a --session-timeout from the broker's "
-                            "group.min.session.timeout.ms to its group.max.session.timeout.ms");
+        rw_client_hint(err, "set --session-timeout between the broker's "
+                            "group.min.session.timeout.ms and group.max.session.timeout.ms");
     if (rc == RW_E_BROKER && err->kafka == RW_KERR_INCONSISTENT_GROUP_PROTOCOL)
-        rw_client_hint(err, "its members are no consumers, or use another assignor than range, "
-                            "roundrobin and cooperative-sticky");
+        rw_client_hint(err, "the group's members are not consumers, or use an assignor other than "
+                            "range, roundrobin or cooperative-sticky");
     if (rc == RW_OK && (m->membership.assigned.n == 0 || rw_cli_verbose(m->client.cli)))
-        rw_cli_note(m->client.cli, "group %s gives this member %d partitions",
+        rw_cli_note(m->client.cli, "group %s assigned this member %d partitions",
                     m->membership.group.name, m->membership.assigned.n);
     return rc;
 }

@@ -13,12 +13,12 @@
 const struct rw_exit_text rw_exit_texts[] = {
     {RW_EXIT_OK, "success"},
     {RW_EXIT_FAILED, "the operation failed"},
-    {RW_EXIT_USAGE, "wrong usage"},
-    {RW_EXIT_UNREACHABLE, "a broker can not be reached, or the time limit passed"},
+    {RW_EXIT_USAGE, "invalid usage"},
+    {RW_EXIT_UNREACHABLE, "a broker is unreachable, or the operation timed out"},
     {RW_EXIT_AUTH, "not authenticated or not authorized"},
     {RW_EXIT_NOT_FOUND, "not found"},
-    {RW_EXIT_EXISTS, "exists already, or conflicts with what is there"},
-    {RW_EXIT_PARTLY, "some of several things failed"},
+    {RW_EXIT_EXISTS, "already exists, or conflicts with the current state"},
+    {RW_EXIT_PARTLY, "partial failure: some of the operations failed"},
     {RW_EXIT_UNHEALTHY, "unhealthy (health checks)"},
     {RW_EXIT_INTERRUPTED, "interrupted"},
     {RW_EXIT_TERMINATED, "ended by SIGTERM"},
@@ -27,15 +27,13 @@ const struct rw_exit_text rw_exit_texts[] = {
 void rw_help_overview(struct rw_buf *out)
 {
     rw_buf_add_str(out,
-                   "rollway " ROLLWAY_VERSION " - a durable, distributed commit log\n"
-                   "\n"
+                   "rollway " ROLLWAY_VERSION " - a durable, distributed commit log\n\n"
                    "  rollway dev                             start a broker on this machine\n"
                    "  echo hello | rollway produce greetings  write a record\n"
                    "  rollway consume greetings -e            read them all\n"
                    "  rollway topic create logs -p 12         create a topic with 12 partitions\n"
-                   "  rollway topic list                      what there is\n"
-                   "  rollway cluster info                    which brokers, and how they are\n"
-                   "\n"
+                   "  rollway topic list                      list the topics\n"
+                   "  rollway cluster info                    show the brokers and their state\n\n"
                    "rollway -h lists all commands, rollway COMMAND -h explains one.\n"
                    "Shell completion: rollway completion bash|zsh|fish\n");
 }
@@ -156,7 +154,7 @@ void rw_help_command(struct rw_buf *out, const struct rw_command *c, bool long_f
         rw_buf_printf(out,
                       "\nOptions of all commands:%s --json --plain --quiet --verbose --color\n",
                       c->local ? "" : " --brokers --timeout --connect-timeout");
-        rw_buf_printf(out, "rollway %s --help tells more.\n", c->name);
+        rw_buf_printf(out, "rollway %s --help shows the full help.\n", c->name);
         return;
     }
     heading(out, "Options of all commands:", bold);
@@ -252,7 +250,7 @@ void rw_help_program(struct rw_buf *out, const struct rw_command_row *table, boo
         }
     }
     rw_buf_printf(out, "\nrollway COMMAND -h explains one, %s.\n",
-                  long_form ? "--help tells all" : "rollway --help says what each does");
+                  long_form ? "--help adds details" : "rollway --help says what each does");
 }
 
 void rw_help_family(struct rw_buf *out, const struct rw_command_row *table, const char *family,
@@ -263,5 +261,5 @@ void rw_help_family(struct rw_buf *out, const struct rw_command_row *table, cons
     for (const struct rw_command_row *row = table; row->command; row++)
         if (verb_of(row, family, strlen(family)))
             command_line(out, row, NAME_WIDTH);
-    rw_buf_printf(out, "\nrollway %s VERB -h explains one, --help tells all.\n", family);
+    rw_buf_printf(out, "\nrollway %s VERB -h explains one, --help adds details.\n", family);
 }

@@ -156,9 +156,11 @@ bool rw_man_page(struct rw_buf *out, const struct rw_command_row *table, const c
     for (const struct rw_exit_text *e = rw_exit_texts; e->text; e++)
         rw_buf_printf(out, "*%d*\n\t%s\n\n", e->code, e->text);
     if (remote)
-        rw_buf_add_str(out,
-                       "# ENVIRONMENT\n\n*ROLLWAY\\_BROKERS*\n\tThe first brokers to ask, when "
-                       "*\\-\\-brokers* is not given.\n\n*NO\\_COLOR*\n\tNo colours.\n\n");
+        rw_buf_add_str(
+            out,
+            "# ENVIRONMENT\n\n"
+            "*ROLLWAY\\_BROKERS*\n\tThe bootstrap brokers, when *\\-\\-brokers* is not given.\n\n"
+            "*NO\\_COLOR*\n\tDisables coloured output.\n\n");
     if (some_examples) {
         rw_buf_add_str(out, "# EXAMPLES\n\n");
         for (row = table; row->command; row++)

@@ -90,6 +90,6 @@ int rw_log_beside_report(struct rw_cli *cli, struct rw_log_home *home, const cha
     if (rw_log_beside_read(home, dir, &log) || !would_lose_its_start(&log))
         return exit_code;
     return rw_cli_fail(
-        cli, RW_EXIT_UNHEALTHY, "put it back, or delete those records again",
+        cli, RW_EXIT_UNHEALTHY, "restore it, or delete those records again",
         "%s/" RW_METADATA_NAME " is missing, so records that were deleted may return", dir);
 }

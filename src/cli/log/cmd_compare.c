@@ -198,8 +198,9 @@ static int compare_data_dirs(struct subject *s)
         }
         rw_log_names_free(&names);
     }
-    return found ? worst
-                 : rw_cli_fail(cli, RW_EXIT_NOT_FOUND, NULL, "there is no log in these folders");
+    return found
+               ? worst
+               : rw_cli_fail(cli, RW_EXIT_NOT_FOUND, NULL, "there is no log in these directories");
 }
 
 static int compare_operands(struct rw_cli *cli, struct rw_cli_client *client,
@@ -229,14 +230,13 @@ const struct rw_command rw_cmd_log_compare = {
     .operands = "TOPIC...",
     .operands_complete = "topic",
     .operands_max = -1,
-    .summary = "tell whether the replicas of partitions are equal",
-    .text = "Reads every replica of the topics, or of all, up to its high watermark, and compares "
-            "record by record. Operands with a slash are folders instead: logs, or data "
-            "directories.\n"
-            "\n"
-            "Replicas may have rolled, compacted and deleted at different places, and one may be "
-            "behind. The exit status is 8 when they differ or one is damaged, and 7 when one could "
-            "not be read.",
+    .summary = "check that the replicas of partitions are identical",
+    .text = "Reads every replica of the given topics (default: all topics) up to its high "
+            "watermark, and compares them record by record. An operand that contains a slash is "
+            "treated as a log directory or data directory.\n\n"
+            "Differences caused by segment rolling, compaction, retention or replication lag are "
+            "allowed. The exit status is 8 if replicas differ or one is corrupt, and 7 if one "
+            "could not be read.",
     .examples = examples,
     .run_with_client = compare_operands,
 };

@@ -464,7 +464,7 @@ static int foreign(struct dump *d)
     return rw_cli_fail(d->cli, RW_EXIT_USAGE,
                        "a log's files are named like 00000000000000000000.log, .index, "
                        ".timeindex, .snapshot, and ...-checkpoint",
-                       "%s is no file of a log", d->path);
+                       "%s is not one of a log's files", d->path);
 }
 
 /* Files that are to be deleted, or that a compaction has not put in their place yet, are like the
@@ -617,15 +617,14 @@ const struct rw_command rw_cmd_log_dump = {
     .operands_complete = "file",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "show what is in the files of a log",
-    .text =
-        "PATH is a segment (.log), an index (.index, .timeindex, .txnindex), a producer snapshot "
-        "(.snapshot), a checkpoint, a snapshot of Kafka's metadata (.checkpoint), or a directory: "
-        "of a log, or of logs. Of a directory all segments are shown, each after a line with its "
-        "name. Damage is reported and stepped over; the exit status is 8 then. Zeros up to the end "
-        "of a file, where a writer has put them ahead of what it will append, are no damage. PATH "
-        "may also be an object of cold storage, or a partition's folder of them that was copied "
-        "from the bucket.",
+    .summary = "show the contents of a log's files",
+    .text = "PATH is a segment (.log), an index (.index, .timeindex, .txnindex), a producer "
+            "snapshot (.snapshot), a checkpoint, a Kafka metadata snapshot (.checkpoint), a log "
+            "directory, or a directory of logs. For a directory, all segments are shown, each "
+            "preceded by its name. PATH may also be a tiered storage object, or a partition's "
+            "directory of objects copied from the bucket.\n\n"
+            "Corrupt data is reported and skipped, and the exit status is then 8. Zeros that a "
+            "writer has preallocated at the end of a file are not corruption.",
     .options = options,
     .examples = examples,
     .local = true,

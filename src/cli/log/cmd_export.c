@@ -67,7 +67,7 @@ static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway
     const int64_t end = rollway_log_end_offset(log);
     int exit_code = RW_EXIT_OK, rc = 0;
     if (limit < 0)
-        return rw_cli_usage(cli, "--limit is a number of records: 0 or more");
+        return rw_cli_usage(cli, "--limit must be a number of records: 0 or more");
     rw_progress_start(&progress, cli, "records", end - rollway_cursor_offset(cursor));
     while (done < limit && !rw_cli_interrupted() && (rc = rollway_cursor_next(cursor, &r)) != 0) {
         if (rc == ROLLWAY_E_CORRUPT) {
@@ -126,7 +126,7 @@ static int run_export(struct rw_cli *cli)
     if (exit_code)
         return exit_code;
     if (!json && strcmp(format, "text") != 0)
-        return rw_cli_usage(cli, "--format is text or json");
+        return rw_cli_usage(cli, "--format must be text or json");
     if (rw_objects_are_at(rw_cli_operand(cli, 0)))
         return rw_export_objects(cli, rw_cli_operand(cli, 0), from_ms, json);
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
@@ -161,17 +161,17 @@ static int run_export(struct rw_cli *cli)
 static const struct rw_option options_table[] = {
     {"format", 'f', RW_OPT_STRING, "FORMAT", "text: values; json: whole records, one per line",
      "text|json"},
-    {"offset", 'o', RW_OPT_INT, "OFFSET", "begin here; default: the first record", NULL},
+    {"offset", 'o', RW_OPT_INT, "OFFSET", "start at this offset (default: the first record)", NULL},
     {"time", 0, RW_OPT_STRING, "TIME", "begin at this time: -1h, 2026-01-31, or Unix time in ms",
      NULL},
-    {"read-committed", 0, RW_OPT_FLAG, NULL, "no records of open or aborted transactions", NULL},
+    {"read-committed", 0, RW_OPT_FLAG, NULL, "omit records of open or aborted transactions", NULL},
     {"limit", 'n', RW_OPT_INT, "N", "stop after N records", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
 
 static const struct rw_example examples[] = {
     {"rollway log export events-0", "all values, one per line"},
-    {"rollway log export -f json -o 1000 -n 10 events-0", "ten records with everything they have"},
+    {"rollway log export -f json -o 1000 -n 10 events-0", "ten records with all their fields"},
     {NULL, NULL},
 };
 
@@ -182,11 +182,10 @@ const struct rw_command rw_cmd_log_export = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "print the records of a log",
-    .text =
-        "May run beside a broker. Bytes that are not UTF-8 are {\"base64\":\"...\"} in JSON. "
-        "Damaged "
-        "batches are reported and stepped over; the exit status is 8 then. DIR may also be an "
-        "object of cold storage, or a partition's folder of them that was copied from the bucket.",
+    .text = "Can be used while a broker is running. In JSON, bytes that are not UTF-8 are written "
+            "as {\"base64\":\"...\"}. Corrupt batches are reported and skipped, and the exit "
+            "status is then 8. DIR may also be a tiered storage object, or a partition's directory "
+            "of objects copied from the bucket.",
     .options = options_table,
     .examples = examples,
     .local = true,

@@ -191,7 +191,7 @@ static int import_from(struct rw_cli *cli, struct import *m, const char *dir, in
     while (options.compression < CODECS && strcmp(codecs[options.compression], codec) != 0)
         options.compression++;
     if (options.compression == CODECS)
-        return rw_cli_usage(cli, "--compression is none, gzip, snappy, lz4 or zstd");
+        return rw_cli_usage(cli, "--compression must be none, gzip, snappy, lz4 or zstd");
     m->log = rw_log_cli_open(cli, dir, &options, &exit_code);
     if (!m->log)
         return exit_code;
@@ -213,7 +213,7 @@ static int run_import(struct rw_cli *cli)
     const char *file = rw_cli_string(cli, "file", "-");
     bool json = strcmp(format, "json") == 0;
     if (!json && strcmp(format, "text") != 0)
-        return rw_cli_usage(cli, "--format is text or json");
+        return rw_cli_usage(cli, "--format must be text or json");
     int in = strcmp(file, "-") == 0 ? STDIN_FILENO : open(file, O_RDONLY | O_CLOEXEC);
     if (in < 0)
         return rw_cli_fail(cli, errno == ENOENT ? RW_EXIT_NOT_FOUND : RW_EXIT_FAILED, NULL,
@@ -256,15 +256,12 @@ const struct rw_command rw_cmd_log_import = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "append lines of text or JSON to a log",
-    .text =
-        "Creates the log when it is missing. Everything is on stable storage when the command ends "
-        "without an error. When it is interrupted, the whole lines that came are records; when a "
-        "line is refused, those before it.\n"
-        "\n"
-        "JSON is what rollway log export --format json and rollway consume --json write: nothing "
-        "is "
-        "lost on the way there and back. null is not the empty string, bytes that are no text are "
-        "{\"base64\":\"...\"}. Offsets are given anew.",
+    .text = "Creates the log if it does not exist. When the command succeeds, all records are on "
+            "stable storage. If it is interrupted, the complete lines read so far are stored. If a "
+            "line is rejected, the lines before it are stored.\n\n"
+            "The JSON format is the one that rollway log export --format json and rollway consume "
+            "--json write, and the round trip is lossless. null differs from the empty string, and "
+            "binary data is written as {\"base64\":\"...\"}. Records are assigned new offsets.",
     .options = options,
     .examples = examples,
     .local = true,

@@ -62,7 +62,7 @@ static int reindex_dir(struct rw_cli *cli, const char *dir, void *arg)
     if (rw_cli_json(cli))
         rw_log_answer(cli, dir, "index_files", (int64_t)n);
     else
-        rw_cli_note(cli, "%s: %zu index files made again", dir, n);
+        rw_cli_note(cli, "%s: %zu index files rebuilt", dir, n);
     return RW_EXIT_OK;
 }
 
@@ -93,7 +93,7 @@ static int repair_log(struct rw_cli *cli, const char *dir, struct rw_log *log, s
 {
     int rc = rw_log_find_damage(log, report_damage, d);
     if (!rc && d->stretches) {
-        const int refused = rw_cli_confirm(cli, "Remove what is damaged?");
+        const int refused = rw_cli_confirm(cli, "Remove the corrupt batches?");
         if (refused)
             return refused;
         rc = rw_log_repair(log);
@@ -120,8 +120,9 @@ static int refuse_if_replicated(struct rw_cli *cli, const char *dir)
         return RW_EXIT_OK;
     return rw_cli_fail(
         cli, RW_EXIT_FAILED,
-        "damage is repaired from the other replicas; if there are none, add --only-replica",
-        "%s is a replica in a cluster, and must not be changed alone", dir);
+        "corruption is repaired from the other replicas; if there are none, add --only-replica",
+        "%s is a replica in a cluster, and must not be changed independently of the other replicas",
+        dir);
 }
 
 static int run_repair(struct rw_cli *cli)
@@ -142,8 +143,8 @@ static int run_repair(struct rw_cli *cli)
         rw_log_answer(cli, dir, "lost_offsets", damage.offsets);
     else
         rw_cli_note(cli, "%s: %s", dir,
-                    damage.stretches ? "repaired; the damaged bytes are in *.log.removed"
-                                     : "no batch is damaged");
+                    damage.stretches ? "repaired; the corrupt bytes are in *.log.removed"
+                                     : "no batch is corrupt");
     return RW_EXIT_OK;
 }
 
@@ -154,7 +155,7 @@ static int run_truncate(struct rw_cli *cli)
         .size = sizeof(options), .must_exist = 1, .durability = ROLLWAY_DURABLE_OS};
     int exit_code;
     if (!rw_cli_has(cli, "to"))
-        return rw_cli_usage(cli, "--to OFFSET says where to cut");
+        return rw_cli_usage(cli, "specify where to truncate with --to OFFSET");
     int64_t to = rw_cli_int(cli, "to", 0);
     exit_code = refuse_if_replicated(cli, dir);
     struct rollway_log *log = exit_code ? NULL : rw_log_cli_open(cli, dir, &options, &exit_code);
@@ -183,7 +184,7 @@ static int run_truncate(struct rw_cli *cli)
 }
 
 static const struct rw_example reindex_examples[] = {
-    {"rollway log reindex events-0", "make the indexes of one log again"},
+    {"rollway log reindex events-0", "rebuild the indexes of one log"},
     {NULL, NULL},
 };
 
@@ -193,26 +194,25 @@ const struct rw_command rw_cmd_log_reindex = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "make the indexes of logs again from their records",
-    .text = "Nobody may have the log open for writing. Reading works without indexes, only slower; "
-            "they "
-            "are also made again by themselves when they are found missing or wrong. Records are "
-            "never touched: a log of which something would have to be cut off (a crash left it "
-            "unfinished, or it is damaged) is left as it is, and the exit status is 8.",
+    .summary = "rebuild the indexes of logs from their records",
+    .text = "The log must not be open for writing. Reads work without indexes, but are slower. "
+            "Missing or invalid indexes are also rebuilt automatically when they are detected. "
+            "This command never changes records. If a log would have to be truncated, because of "
+            "an incomplete write or corruption, it is left unchanged and the exit status is 8.",
     .examples = reindex_examples,
     .local = true,
     .run = run_reindex,
 };
 
 static const struct rw_option repair_options[] = {
-    {"only-replica", 0, RW_OPT_FLAG, NULL, "in a cluster: the partition has no other replica",
-     NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"only-replica", 0, RW_OPT_FLAG, NULL,
+     "in a cluster: confirm that the partition has no other replica", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
 
 static const struct rw_example repair_examples[] = {
-    {"rollway log repair events-0", "list the damaged offsets, ask, and remove them"},
+    {"rollway log repair events-0", "list the corrupt offsets, and remove them after confirmation"},
     {NULL, NULL},
 };
 
@@ -222,11 +222,12 @@ const struct rw_command rw_cmd_log_repair = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "remove damaged batches from a log",
-    .text = "Lets consumers, queues and compaction continue behind damage. The records of damaged "
-            "batches are lost; all others keep their offsets. The removed bytes are kept beside "
-            "their segment as *.log.removed. Stop the broker first, and run this as its user. "
-            "Needs free space for one segment. Asks first.",
+    .summary = "remove corrupt batches from a log",
+    .text =
+        "Lets consumers, queues and compaction continue past corruption. The records in corrupt "
+        "batches are lost, and all other records keep their offsets. The removed bytes are saved "
+        "next to their segment as *.log.removed. Stop the broker first, and run this command as "
+        "the broker's user. Requires free disk space for one segment. Asks for confirmation.",
     .options = repair_options,
     .examples = repair_examples,
     .local = true,
@@ -235,9 +236,9 @@ const struct rw_command rw_cmd_log_repair = {
 
 static const struct rw_option truncate_options[] = {
     {"to", 0, RW_OPT_INT, "OFFSET", "remove this offset and everything after it", NULL},
-    {"only-replica", 0, RW_OPT_FLAG, NULL, "in a cluster: the partition has no other replica",
-     NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"only-replica", 0, RW_OPT_FLAG, NULL,
+     "in a cluster: confirm that the partition has no other replica", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
 
@@ -253,9 +254,8 @@ const struct rw_command rw_cmd_log_truncate = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "remove the end of a log",
-    .text =
-        "Removes OFFSET and everything after it, from records and indexes. The next record that is "
-        "appended gets OFFSET. Asks first.",
+    .text = "Removes OFFSET and everything after it, from records and indexes. The next record "
+            "that is appended gets OFFSET. Asks for confirmation.",
     .options = truncate_options,
     .examples = truncate_examples,
     .local = true,

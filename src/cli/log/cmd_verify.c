@@ -124,7 +124,7 @@ static int report_missing_start(struct rw_cli *cli, const char *dir, struct rw_l
                            dir, from, first - 1);
     rw_cli_note(cli,
                 "%s: offsets %" PRId64 " to %" PRId64
-                " are missing, which is right only if the writer was deleting them",
+                " are missing, which is expected only if the writer was deleting them",
                 dir, from, first - 1);
     return RW_EXIT_OK;
 }
@@ -214,7 +214,7 @@ static int report_absent(void *arg, const char *name, struct rw_log_verdict verd
     if (verdict.kind == RW_LOG_IS_MISSING)
         return rw_cli_fail(o->cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
                            "%s/%s had records and is missing", o->path, name);
-    rw_cli_note(o->cli, "%s/%s had records and is missing, which is right only if %s", o->path,
+    rw_cli_note(o->cli, "%s/%s had records and is missing, which is expected only if %s", o->path,
                 name, verdict.reason);
     return RW_EXIT_OK;
 }
@@ -256,7 +256,7 @@ static int report_lost_metadata(struct rw_cli *cli, const char *data_dir,
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT, "%s/" RW_METADATA_LOG_NAME "%s",
                        data_dir,
                        is_empty ? " is empty, but partitions have records"
-                                : ": its snapshot (*.checkpoint) is missing or damaged");
+                                : ": its snapshot (*.checkpoint) is missing or corrupt");
 }
 
 static int verify_around_logs(struct rw_cli *cli, const char *path, struct rw_log_home *home)
@@ -309,7 +309,7 @@ static int run_verify(struct rw_cli *cli)
 
 static const struct rw_example examples[] = {
     {"rollway log verify /var/lib/rollway", "all partitions of a data directory"},
-    {"rollway log verify events-0", "one log; exit status 8 when it is damaged"},
+    {"rollway log verify events-0", "one log; exit status 8 when it is corrupt"},
     {NULL, NULL},
 };
 
@@ -320,11 +320,10 @@ const struct rw_command rw_cmd_log_verify = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "check every CRC, record and index entry of logs",
-    .text =
-        "PATH is a log directory, a data directory with logs in it, or one file of a log. Nothing "
-        "is changed; it may run beside a broker.\n\n"
-        "The checksum is that of all batches without base offset and leader epoch: replicas of one "
-        "partition have the same.",
+    .text = "PATH is a log directory, a data directory with logs in it, or one file of a log. The "
+            "command changes nothing, and can be used while a broker is running.\n\n"
+            "The checksum covers all batches, excluding their base offsets and leader epochs, so "
+            "replicas of a partition have the same checksum.",
     .examples = examples,
     .local = true,
     .run = run_verify,

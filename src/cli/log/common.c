@@ -111,7 +111,7 @@ int rw_log_each_dir(struct rw_cli *cli, const char *dir,
         found++;
         int exit_code = is_log ? each(cli, path.s, arg)
                                : rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_DANGLING_HINT,
-                                             "%s: the link leads nowhere", path.s);
+                                             "%s: the symbolic link is broken", path.s);
         if (exit_code > worst)
             worst = exit_code;
     }
@@ -119,7 +119,7 @@ int rw_log_each_dir(struct rw_cli *cli, const char *dir,
     if (!found)
         return rw_cli_fail(cli, RW_EXIT_NOT_FOUND,
                            "a log is a directory with files like 00000000000000000000.log",
-                           "%s holds no log", dir);
+                           "%s contains no log", dir);
     return rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : worst;
 }
 
@@ -150,8 +150,8 @@ struct rollway_log *rw_log_cli_open(struct rw_cli *cli, const char *dir,
     /* Not a note: --quiet must not hide that records are gone. */
     if (cut)
         fprintf(stderr,
-                "%s: %" PRIu64 " bytes from offset %" PRId64
-                " on were damaged or left unfinished by a crash: they were cut off\n",
+                "%s: %" PRIu64 " bytes starting at offset %" PRId64
+                " were corrupt or left incomplete by a crash: they were truncated\n",
                 dir, cut, rollway_log_end_offset(log));
     return log;
 }
@@ -168,6 +168,6 @@ int rw_log_report_short(struct rw_cli *cli, const char *dir, int64_t end, int64_
 {
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
                        "%s: offsets %" PRId64 " to %" PRId64
-                       " were synced and are missing: its newest files were cut or deleted",
+                       " were synced and are missing: its newest files were truncated or deleted",
                        dir, end, recovery - 1);
 }

@@ -108,9 +108,9 @@ int rw_export_objects(struct rw_cli *cli, const char *path, int64_t from_ms, boo
                        .left = rw_cli_int(cli, "limit", INT64_MAX),
                        .json = json};
     if (x.left < 0)
-        return rw_cli_usage(cli, "--limit is a number of records: 0 or more");
+        return rw_cli_usage(cli, "--limit must be a number of records: 0 or more");
     if (rw_cli_int(cli, "offset", 0) < 0)
-        return rw_cli_usage(cli, "--offset is 0 or more");
+        return rw_cli_usage(cli, "--offset must be 0 or more");
     x.is_done = x.left == 0;
     const int exit_code = rw_objects_each(cli, path, export_object, &x, &x.is_done);
     rw_records_deinit(&x.records);

@@ -32,7 +32,7 @@ static const char *fault_of(const struct rw_inventory *inv, enum rw_item item)
 {
     const struct rw_inventory_item *it = &inv->items[item];
     if (it->state == RW_ITEM_DAMAGED)
-        return it->code == RW_E_CORRUPT ? "the file is damaged" : rw_code_text(it->code);
+        return it->code == RW_E_CORRUPT ? "the file is corrupt" : rw_code_text(it->code);
     if (item == RW_ITEM_IDENTITY && it->code == RW_E_NOT_FOUND &&
         (inv->items[RW_ITEM_SPARE_STARTS].state != RW_ITEM_ABSENT ||
          inv->items[RW_ITEM_SUMMARIES].state != RW_ITEM_ABSENT))
@@ -48,14 +48,15 @@ static int report_item(struct rw_cli *cli, const struct rw_inventory *inv, enum 
     const bool is_loss = lacks_starts || item == RW_ITEM_IDENTITY;
     const char *name = rw_item_name(item);
     const char *effect = lacks_starts ? ", so records that were deleted may return" : "";
-    const char *hint = "whoever writes the logs replaces it, at the latest at a clean stop";
+    const char *hint =
+        "the process that writes the logs replaces this file, at the latest on a clean shutdown";
     /* A user may have been given one partition alone. */
     if (inv->items[item].code == RW_E_PERM || (!is_loss && strictness == RW_HOME_LOSS_FAILS)) {
         rw_cli_note(cli, "%s/%s is ignored: %s%s", inv->dir, name, fault, effect);
         return RW_EXIT_OK;
     }
     if (is_loss)
-        hint = lacks_starts ? "delete those records again" : "put it back from an earlier backup";
+        hint = lacks_starts ? "delete those records again" : "restore it from an earlier backup";
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, hint, "%s/%s: %s%s", inv->dir, name, fault, effect);
 }
 

@@ -35,7 +35,7 @@ static int compare_ends(struct rw_cli *cli, struct rw_log_home *home, const char
         &(struct rw_log_facts){.journal_end = journal_end}, &(struct rw_log_found){.end = end});
     if (verdict.kind == RW_LOG_IS_WHOLE)
         return RW_EXIT_OK;
-    return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "start the broker once, then do this again",
+    return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "start the broker once, then run this command again",
                        "%s: offsets %" PRId64 " to %" PRId64 " are missing: %s", dir, end,
                        journal_end - 1, verdict.reason);
 }

@@ -67,10 +67,10 @@ static void warn_of_place(struct check *c, const char *path, bool creates_dirs, 
         return;
     snprintf(folder, sizeof(folder), "%.*s", slash > path ? (int)(slash - path) : 1, path);
     if ((slash && !slash[1]) || (stat(path, &st) == 0 && S_ISDIR(st.st_mode)))
-        cause = "this is a folder, not a file";
+        cause = "this is a directory, not a file";
     else if (slash &&
              (stat(folder, &st) == 0 ? !S_ISDIR(st.st_mode) : !creates_dirs || errno != ENOENT))
-        cause = "the folder is not there, as it looks from here";
+        cause = "the directory is missing or inaccessible to this command";
     else
         return;
     snprintf(text, sizeof(text), "%s, and %s", cause, result);
@@ -84,7 +84,8 @@ static void warn_of_logger_name(struct check *c, const char *logger, const char 
     if (strcasecmp(logger, "root") != 0 && !strchr(logger, '*'))
         return;
     snprintf(text, sizeof(text),
-             "\"%s\" is only the logger of that name and those below it; for all, write \"%s\"",
+             "\"%s\" matches only the logger of that name and its descendants; for all loggers, "
+             "write \"%s\"",
              logger, for_all);
     warn(c, text);
 }
@@ -198,10 +199,10 @@ static void process(struct check *c)
         warn_of_place(c, g->metrics_path, false, "no metrics would be written");
     }
     if (!has_room_for_rings(g))
-        warn(c,
-             "the rings can not be there, as it looks from here, and the program would not start");
+        warn(c, "this command cannot create ring buffers there, and the program would not start");
     if (strcmp(g->dir, "none") == 0)
-        warn(c, "without a file of rings, what was not written is lost when the program is killed");
+        warn(c,
+             "without a ring buffer file, unwritten records are lost when the program is killed");
 }
 
 /* ---- appenders ---- */
@@ -296,19 +297,19 @@ static void remarks(struct check *c, const struct rw_lg_config_appender *a)
     if (strcmp(a->type, "syslog") == 0 && address[0] && !strchr(address, '/'))
         warn(c, "the address is taken as a socket's path; for a host, write udp://host:port");
     if (has_own_form(a->type) && strcmp(a->format, "logfmt") != 0)
-        warn(c, "records go there in the form of the destination, whatever the format says");
+        warn(c, "this destination has its own record format, so the format setting is ignored");
     if (a->o.overflow[ROLLWAY_FATAL] == RW_LG_BLOCK && a->o.wait_ns[ROLLWAY_FATAL] < 0 &&
         c->config.overflow[ROLLWAY_FATAL] == RW_LG_BLOCK && c->config.wait_ns[ROLLWAY_FATAL] < 0)
-        warn(c, "the program waits for as long as this destination is away");
+        warn(c, "the program blocks for as long as this destination is unavailable");
     if (is_formatter(a->format))
-        warn(c, "the format must be one that the program brings along: json and logfmt are those "
-                "of the library, a pattern has a %");
+        warn(c, "the program must register this formatter: only json and logfmt are built in, and "
+                "a pattern must contain a %");
     if (strcmp(a->type, "callback") == 0)
-        warn(c, "the program must bring the callback along");
+        warn(c, "the program must register the callback");
     for (const struct rw_lg_config_appender *b = c->config.appenders; b < a; b++)
         if (strcmp(a->type, "file") == 0 && strcmp(b->type, "file") == 0 &&
             strcmp(setting(a, "path"), setting(b, "path")) == 0)
-            warn(c, "another appender writes to this file too, and they do not know each other");
+            warn(c, "another appender writes to this file too, and the two do not coordinate");
 }
 
 static void appender(struct check *c, struct rw_lg_config_appender *a)
@@ -350,7 +351,7 @@ static int load_file(struct check *c, struct rw_buf *text)
     struct stat st;
     int rc = stat(c->path, &st) != 0 ? rw_os_fail(errno, "read", c->path) : RW_OK;
     if (!rc && !S_ISREG(st.st_mode))
-        return rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "%s: %s, not a file of settings", c->path,
+        return rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "%s: %s, not a settings file", c->path,
                            S_ISDIR(st.st_mode) ? "a directory" : "a pipe or device");
     if (!rc)
         rc = st.st_size < SIZE_MAX_FILE ? rw_file_load(rw_os_env(), c->path, text) : RW_E_TOO_BIG;
@@ -407,7 +408,7 @@ static int load(struct check *c, struct rw_buf *text)
     if (!rc)
         rc = rw_lg_config_finish(&c->config, &err);
     if (!rc && rw_cli_has(c->cli, "open") && !has_room_for_rings(&c->config))
-        return rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "the file of the rings in %s: %s",
+        return rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "the ring buffer file in %s: %s",
                            c->config.dir, strerror(errno));
     for (unsigned i = 0; !rc && i < c->config.n_appenders; i++)
         rc = rw_lg_try_sink(&c->config, i, rw_cli_has(c->cli, "open"), &err);
@@ -439,13 +440,15 @@ static int run_logger_check(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"open", 0, RW_OPT_FLAG, NULL, "open the appenders as well: files and spools are made", NULL},
-    {"name", 0, RW_OPT_STRING, "NAME", "of the program that reads it", NULL},
+    {"open", 0, RW_OPT_FLAG, NULL, "also open the appenders, which creates their files and spools",
+     NULL},
+    {"name", 0, RW_OPT_STRING, "NAME", "the name of the program that uses the file", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
-    {"rollway logger check /etc/app/logger.conf", "what it says, and what it leaves out"},
-    {"rollway logger check --open logger.conf", "whether its files can be written, too"},
+    {"rollway logger check /etc/app/logger.conf",
+     "show the effective settings, including defaults"},
+    {"rollway logger check --open logger.conf", "also check that the log files are writable"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_logger_check = {
@@ -454,13 +457,12 @@ const struct rw_command rw_cmd_logger_check = {
     .operands_complete = "file",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "explain a file of settings of the logging library",
-    .text = "What the settings mean, with the values of those that the file leaves out, and a line "
-            "as each appender would write it. What is wrong is told with its line, and the exit "
-            "status is 1.\n"
-            "\n"
-            "The environment (ROLLWAY_LOG) is not looked at. Formatters and callbacks that a "
-            "program brings along are not known here: that they are needed is a note.",
+    .summary = "validate and explain a settings file of the logging library",
+    .text =
+        "Prints the effective settings, including defaults, and a sample line for each appender. "
+        "An error is reported with its line number, and the exit status is then 1.\n\n"
+        "The ROLLWAY_LOG environment variable is ignored. The command cannot check formatters and "
+        "callbacks that a program registers, so it prints a note where one is required.",
     .options = options,
     .examples = examples,
     .local = true,

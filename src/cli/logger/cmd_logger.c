@@ -275,7 +275,8 @@ static int send_entry(struct logger *l, const struct entry *e)
     if (!l->act)
         return RW_EXIT_OK;
     if (e->wrong || e->lines.n + e->message.n == 0)
-        return rw_cli_fail(l->cli, RW_EXIT_FAILED, "an entry is lines KEY=value",
+        return rw_cli_fail(l->cli, RW_EXIT_FAILED,
+                           "a journal entry must consist of KEY=value lines",
                            "journald entry could not be written");
     add_entry(&l->text, e, true);
     if (e->lines.failed || l->text.failed)
@@ -479,7 +480,7 @@ static int take_size(struct logger *l)
     int64_t most = rw_cli_has(l->cli, "config") ? SIZE_CONFIG : SIZE_MAX_MESSAGE;
     size = rw_cli_int(l->cli, "size", size);
     if (size < 1 || size > most)
-        return rw_cli_usage(l->cli, "failed to parse message size: from 1 to %lld here",
+        return rw_cli_usage(l->cli, "failed to parse message size: it must be from 1 to %lld",
                             (long long)most);
     l->size = (size_t)size;
     return RW_EXIT_OK;
@@ -503,7 +504,7 @@ static int take_options(struct logger *l)
             (rw_cli_has(l->cli, "server") || rw_cli_has(l->cli, "socket") ||
              rw_cli_has(l->cli, "journald")) >
         1 + (rw_cli_has(l->cli, "journald") && rw_cli_has(l->cli, "socket")))
-        return rw_cli_usage(l->cli, "--to-topic, --config and a socket exclude each other");
+        return rw_cli_usage(l->cli, "--to-topic, --config and a socket are mutually exclusive");
     rw_os_host_name(l->host, sizeof(l->host));
     l->head.host = l->host;
     take_tag(l);
@@ -585,29 +586,30 @@ static const struct rw_option options[] = {
     {"id", 'i', RW_OPT_OPTIONAL, "PID", "add a process id: PID, or that of this command", NULL},
     {"stderr", 's', RW_OPT_FLAG, NULL, "print each message on standard error as well", NULL},
     {"file", 'f', RW_OPT_STRING, "FILE", "send the lines of this file", "file"},
-    {"skip-empty", 'e', RW_OPT_FLAG, NULL, "leave empty lines of input out", NULL},
+    {"skip-empty", 'e', RW_OPT_FLAG, NULL, "skip empty input lines", NULL},
     {"prio-prefix", 0, RW_OPT_FLAG, NULL, "a line of input may begin with its priority: <13>",
      NULL},
     {"size", 'S', RW_OPT_BYTES, "SIZE",
-     "most of one message; longer ones are split (default 1KiB; topic 1MB; --config 60KiB)", NULL},
+     "maximum message size; longer messages are split (default 1KiB; topic 1MB; --config 60KiB)",
+     NULL},
     {"server", 'n', RW_OPT_STRING, "HOST", "send to the syslog daemon of this host", NULL},
-    {"port", 'P', RW_OPT_STRING, "PORT", "at this port (default: syslog, TCP: syslog-conn)", NULL},
+    {"port", 'P', RW_OPT_STRING, "PORT", "use this port (default: syslog, TCP: syslog-conn)", NULL},
     {"tcp", 'T', RW_OPT_FLAG, NULL, "over TCP", NULL},
     {"udp", 'd', RW_OPT_FLAG, NULL, "over UDP (default)", NULL},
-    {"octet-count", 0, RW_OPT_FLAG, NULL, "each message behind its length (RFC 6587)", NULL},
+    {"octet-count", 0, RW_OPT_FLAG, NULL, "prefix each message with its length (RFC 6587)", NULL},
     {"socket", 'u', RW_OPT_STRING, "PATH", "send to this Unix socket (default /dev/log)", "file"},
     {"socket-errors", 0, RW_OPT_STRING, "WHEN",
-     "tell when there is no socket: on, off, auto (default: with systemd, -s or --no-act)",
+     "report a missing socket: on, off, auto (default: with systemd, -s or --no-act)",
      "on|off|auto"},
-    {"rfc3164", 0, RW_OPT_FLAG, NULL, "lines as in the old BSD protocol", NULL},
+    {"rfc3164", 0, RW_OPT_FLAG, NULL, "use the BSD syslog format (RFC 3164)", NULL},
     {"rfc5424", 0, RW_OPT_OPTIONAL, "WITHOUT",
-     "lines as in RFC 5424 (default for servers), without notime, notq, nohost",
+     "use the RFC 5424 format (default for servers); notime, notq and nohost omit fields",
      "notime|notq|nohost"},
     {"sd-id", 0, RW_OPT_LIST, "ID", "begin structured data: name@number (RFC 5424)", NULL},
-    {"sd-param", 0, RW_OPT_LIST, "NAME=\"VALUE\"", "a parameter of it", NULL},
+    {"sd-param", 0, RW_OPT_LIST, "NAME=\"VALUE\"", "add a structured data parameter", NULL},
     {"msgid", 0, RW_OPT_STRING, "ID", "the MSGID of RFC 5424", NULL},
     {"journald", 0, RW_OPT_OPTIONAL, "FILE",
-     "an entry of the journal, from lines KEY=value of FILE or standard input", "file"},
+     "write a journal entry from the KEY=value lines of FILE or standard input", "file"},
     {"no-act", 0, RW_OPT_FLAG, NULL, "do everything but send", NULL},
     {"version", 'V', RW_OPT_FLAG, NULL, "print the version", NULL},
     {"to-topic", 0, RW_OPT_STRING, "TOPIC", "send to a topic instead", "topic"},
@@ -629,29 +631,23 @@ const struct rw_command rw_cmd_logger = {
     .operands_min = 0,
     .operands_max = -1,
     .summary = "log messages to syslog, the journal, a topic, or as configured",
-    .text =
-        "A drop-in for logger(1): the same options, the same lines on the wire. Without MESSAGE "
-        "the "
-        "lines of standard input are messages. Options and words may be mixed; -- ends options.\n"
-        "\n"
-        "Only the very first word is looked at for the commands \"rollway logger check\" and "
-        "\"rollway logger rescue\": any option, or --, before it makes it a message. When the "
-        "program is "
-        "started under the name logger (by a link), there are no such commands, everything is "
-        "as in logger(1), and a mistake in the options is exit status 1.\n"
-        "\n"
-        "With --to-topic the tag is the key of the record, the message its value (the whole line "
-        "with "
-        "--rfc3164 or --rfc5424), and facility, severity, host and process id are headers "
-        "(syslog.facility ...). The command ends when every record was acknowledged.\n"
-        "\n"
-        "With --config messages go to the appenders of a settings file of librollway-logger, and "
-        "the command "
-        "ends when every appender has written them (a broker appender: to its spool). "
-        "emerg, alert and crit become fatal, notice info; the tag is the application.\n"
-        "\n"
-        "A local syslog socket that does not exist is no error, as in logger(1), unless "
-        "--socket-errors says so. A message that could not be sent is.",
+    .text = "A drop-in replacement for logger(1), with the same options and wire format. Without "
+            "MESSAGE, each line of standard input is a message. Options and message words may be "
+            "mixed; -- ends the options.\n\n"
+            "The subcommands \"rollway logger check\" and \"rollway logger rescue\" are recognized "
+            "only as the first argument. After an option or --, these words are a message. When "
+            "the program is invoked through a link named logger, it has no subcommands and behaves "
+            "like logger(1), including exit status 1 for invalid options.\n\n"
+            "With --to-topic, the tag is the record's key and the message is its value. With "
+            "--rfc3164 or --rfc5424, the value is the whole syslog line. Facility, severity, host "
+            "and process id are headers (syslog.facility ...). The command exits when every record "
+            "has been acknowledged.\n\n"
+            "With --config, messages go to the appenders in a librollway-logger settings file. The "
+            "command exits when every appender has written them; a broker appender only has to "
+            "write them to its spool. The levels emerg, alert and crit map to fatal, and notice "
+            "maps to info. The tag is the application name.\n\n"
+            "As in logger(1), a missing local syslog socket is not an error unless --socket-errors "
+            "makes it one. Failure to send a message is an error.",
     .options = options,
     .examples = examples,
     .cut = true,

@@ -206,7 +206,7 @@ static void rings_are_read(struct rescue *r, const char *path, struct rw_lg_resc
 {
     bool fine = rc == RW_OK && !f->damaged;
     if (rc == RW_E_NOT_FOUND)
-        report_failure(r, RW_EXIT_NOT_FOUND, NULL, "no such appender there");
+        report_failure(r, RW_EXIT_NOT_FOUND, NULL, "no such appender in the ring buffer file");
     else if (rc == RW_E_NOMEM)
         report_failure(r, RW_EXIT_FAILED, NULL, "out of memory");
     else if (rc)
@@ -214,7 +214,7 @@ static void rings_are_read(struct rescue *r, const char *path, struct rw_lg_resc
     if (f->damaged)
         r->exit_code =
             rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY, NULL,
-                        "%s: damaged: %" PRIu64 " records, or what is behind them, can not be read",
+                        "%s: corrupt: %" PRIu64 " records, or the data after them, cannot be read",
                         path, f->damaged);
     if (r->remove && fine && is_out(r)) {
         rw_lg_rescue_close(rings, true);
@@ -254,7 +254,7 @@ static void visit_other(struct rescue *r, const char *path, struct found *f, int
         if (r->list)
             list_one(r, path, f);
         else
-            rw_cli_note(r->cli, "%s; it writes what is there itself", text);
+            rw_cli_note(r->cli, "%s; that process writes these records itself", text);
     } else if (rc == RW_E_CORRUPT && holds_nothing(path)) {
         if (r->list)
             list_one(r, path, f);
@@ -377,7 +377,7 @@ static void visit_spool(struct rescue *r, const char *dir)
         return;
     }
     if (r->remove)
-        rw_cli_note(r->cli, "%s: not removed: the next start ships what is in a spool", dir);
+        rw_cli_note(r->cli, "%s: not removed: the program sends its spool at its next start", dir);
     for (size_t i = 0; i < lanes.n && !rw_cli_interrupted(); i++) {
         struct rw_path path;
         if (rw_path_join(&path, dir, lanes.at[i], NULL) || !rw_log_is_log_dir(path.s))
@@ -389,8 +389,8 @@ static void visit_spool(struct rescue *r, const char *dir)
     if (r->list)
         list_one(r, dir, &f);
     else if (f.records > 0)
-        rw_cli_note(r->cli, "%s: %" PRId64 " lines that no broker has%s", dir, f.records,
-                    f.alive ? "; its process is alive and ships them" : "");
+        rw_cli_note(r->cli, "%s: %" PRId64 " lines that no broker has acknowledged%s", dir,
+                    f.records, f.alive ? "; its process is still running and will send them" : "");
 }
 
 /* ---- places ---- */
@@ -455,7 +455,7 @@ static void visit_defaults(struct rescue *r)
     for (unsigned i = 0; rc != RW_E_NOT_FOUND; i++) {
         rc = rw_os_place(i, dir, sizeof(dir));
         if (!rc && visit_dir(r, dir) == RW_E_PERM)
-            report_failure(r, RW_EXIT_FAILED, "name the directory", rw_os_last_error());
+            report_failure(r, RW_EXIT_FAILED, "specify the directory", rw_os_last_error());
     }
     if (rw_os_state_dir(dir, sizeof(dir)) == RW_OK)
         (void)visit_dir(r, dir); /* most programs have no spool */
@@ -475,11 +475,11 @@ static int take_options(struct rescue *r)
     r->appender = rw_cli_string(cli, "appender", NULL);
     r->level = rw_lg_level_parse(rw_str(level));
     if (r->level < 0)
-        return rw_cli_usage(cli, "--level is trace, debug, info, warn, error or fatal, not \"%s\"",
-                            level);
+        return rw_cli_usage(
+            cli, "--level must be trace, debug, info, warn, error or fatal, not \"%s\"", level);
     if (r->remove && (r->list || r->all || r->level > 0 || r->appender))
-        return rw_cli_usage(cli, "--remove is for files of which everything is printed: no --list, "
-                                 "--all, --level or --appender");
+        return rw_cli_usage(cli, "--remove requires printing whole files: it cannot be combined "
+                                 "with --list, --all, --level or --appender");
     const char *format = rw_cli_string(cli, "format", r->json ? "json" : "logfmt");
     if (rw_lg_format_init(format, &r->format, &err) != RW_OK)
         return rw_cli_usage(cli, "%s", err.text);
@@ -516,7 +516,7 @@ static int run_logger_rescue(struct rw_cli *cli)
         if (r->list)
             show_list(r);
         if (!r->places && !r->exit_code)
-            rw_cli_note(cli, "nothing was left: no files of rings and no spools there");
+            rw_cli_note(cli, "nothing to recover: no ring buffer files or spools found");
         rw_table_deinit(&r->table);
         exit_code = rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : r->exit_code;
     }
@@ -526,23 +526,23 @@ static int run_logger_rescue(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"list", 'l', RW_OPT_FLAG, NULL, "one line for each file: whose, how many records, how old",
-     NULL},
+    {"list", 'l', RW_OPT_FLAG, NULL, "list each file with its program, record count and age", NULL},
     {"all", 'a', RW_OPT_FLAG, NULL,
-     "what every appender has written too, as far as it is still there", NULL},
-    {"appender", 0, RW_OPT_STRING, "NAME", "what this appender has not written", NULL},
+     "include records that every appender has written, if still available", NULL},
+    {"appender", 0, RW_OPT_STRING, "NAME", "only records that this appender has not written", NULL},
     {"level", 0, RW_OPT_STRING, "LEVEL", "records of at least this level",
      "trace|debug|info|warn|error|fatal"},
     {"format", 'f', RW_OPT_STRING, "FORMAT",
      "logfmt, json, or a pattern, as in the library's settings (default logfmt)", "logfmt|json"},
-    {"site", 0, RW_OPT_FLAG, NULL, "with file, line, function and thread", NULL},
-    {"remove", 0, RW_OPT_FLAG, NULL, "remove each file of rings when all of it was printed", NULL},
+    {"site", 0, RW_OPT_FLAG, NULL, "include file, line, function and thread", NULL},
+    {"remove", 0, RW_OPT_FLAG, NULL, "remove each ring buffer file after printing all its records",
+     NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
-    {"rollway logger rescue --list", "what there is"},
-    {"rollway logger rescue --level warn", "the last words of programs that were killed"},
-    {"rollway logger rescue --remove >>rescued.log", "print it, then remove the files"},
+    {"rollway logger rescue --list", "list the ring buffer files and spools"},
+    {"rollway logger rescue --level warn", "print the unwritten records of killed programs"},
+    {"rollway logger rescue --remove >>rescued.log", "print the records, then remove the files"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_logger_rescue = {
@@ -551,27 +551,21 @@ const struct rw_command rw_cmd_logger_rescue = {
     .operands_complete = "file",
     .operands_min = 0,
     .operands_max = -1,
-    .summary = "print what programs that were killed had logged and not written",
-    .text =
-        "PATH is a file of rings, a spool of a broker appender, or a directory of them. Default: "
-        "where this user's programs keep their rings (/dev/shm/rollway-<uid>, and other places "
-        "that "
-        "the manual of the library names), and $XDG_STATE_HOME/rollway (root: "
-        "/var/lib/rollway/spool, else ~/.local/state/rollway).\n"
-        "\n"
-        "Of rings, records are printed that at least one appender has not written (so none that is "
-        "missing somewhere is left out), in the order in which they would have been; --appender "
-        "asks for one "
-        "alone. Of a spool, the lines that the broker has not acknowledged, as they are.\n"
-        "\n"
-        "With --json each record is a line, as of rollway consume, and where nothing is left there "
-        "is none; with --list all is one array.\n"
-        "\n"
-        "Nothing is changed, unless --remove is given, and a process that lives is never "
-        "disturbed. Without this "
-        "command the next start of the same application writes what is left: that stays so. Damage "
-        "is told, "
-        "and the exit status is 8.",
+    .summary = "print log records that killed programs left unwritten",
+    .text = "PATH is a ring buffer file, a broker appender's spool, or a directory that contains "
+            "them. By default, the command searches this user's ring buffer directories "
+            "(/dev/shm/rollway-<uid> and the others listed in librollway-logger(3)) and "
+            "$XDG_STATE_HOME/rollway (root: /var/lib/rollway/spool, otherwise "
+            "~/.local/state/rollway).\n\n"
+            "From a ring buffer file, it prints every record that at least one appender has not "
+            "written, in the order in which they would have been written. --appender selects a "
+            "single appender. From a spool, it prints the lines that the broker has not "
+            "acknowledged, unchanged.\n\n"
+            "With --json, each record is one line, as in rollway consume, and the output is empty "
+            "if there are no records. With --list, the JSON output is a single array.\n\n"
+            "Nothing is changed unless --remove is given, and running processes are never "
+            "affected. The application still writes the remaining records at its next start. "
+            "Corruption is reported, and the exit status is then 8.",
     .options = options,
     .examples = examples,
     .local = true,

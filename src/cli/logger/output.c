@@ -109,7 +109,7 @@ static int socket_send(struct rw_logger_out *o, const struct rw_logger_message *
     if (rc)
         o->exit_code =
             rw_cli_fail(o->cli, RW_EXIT_FAILED, NULL, "send message failed: %s",
-                        rc == RW_E_AGAIN ? "nobody reads at the other side" : rw_code_text(rc));
+                        rc == RW_E_AGAIN ? "the receiver is not reading" : rw_code_text(rc));
     return o->exit_code;
 }
 
@@ -302,7 +302,7 @@ static void config_end(struct rw_logger_out *o)
     lost += s.failed;
     int64_t left = rollway_logger_close(flushed ? 1000 : CLOSE_MS);
     if (lost)
-        o->exit_code = rw_cli_fail(o->cli, RW_EXIT_PARTLY, NULL, "%llu messages were given up",
+        o->exit_code = rw_cli_fail(o->cli, RW_EXIT_PARTLY, NULL, "%llu messages were dropped",
                                    (unsigned long long)lost);
     else if (flushed || left)
         o->exit_code = rw_cli_fail(o->cli, RW_EXIT_PARTLY,

@@ -52,13 +52,13 @@ static int parse_checkpoint(struct rw_pipe_checkpoint *c, const char *topic, str
     struct rw_str text = {(const char *)c->text.p, (int32_t)c->text.n};
     int rc = c->text.n > INT32_MAX ? RW_E_CORRUPT : rw_pipe_progress_read(text, &c->progress);
     if (rc == RW_E_UNSUPPORTED)
-        return rw_err_set(err, rc, "the checkpoint %s is of a later version of rollway", c->path);
+        return rw_err_set(err, rc, "the checkpoint %s was written by a later version of rollway",
+                          c->path);
     if (rc == RW_E_NOMEM)
         return rw_err_set(err, rc, "out of memory");
     if (rc)
         return rw_err_set(err, RW_E_CORRUPT,
-                          "%s is no checkpoint of a pipe, or damaged; without it the pipe begins "
-                          "anew",
+                          "%s is corrupt or is not a pipe checkpoint; remove it to start over",
                           c->path);
     if (strcmp(c->progress.topic, topic) != 0)
         return rw_err_set(err, RW_E_INVAL, "%s is the checkpoint of a pipe from %s, not from %s",
@@ -85,7 +85,7 @@ int rw_pipe_checkpoint_open(struct rw_pipe_checkpoint *c, const char *path, cons
     int n = snprintf(c->progress.topic, sizeof(c->progress.topic), "%s", topic);
     return n < (int)sizeof(c->progress.topic)
                ? RW_OK
-               : rw_err_set(ret_err, RW_E_TOO_BIG, "%s: no topic has so long a name", topic);
+               : rw_err_set(ret_err, RW_E_TOO_BIG, "%s: the topic name is too long", topic);
 }
 
 int rw_pipe_checkpoint_store(struct rw_pipe_checkpoint *c, struct rw_err *ret_err)

@@ -25,7 +25,7 @@ static int one_of(struct rw_pipe *p, const char *option, const char *const *word
     char list[128] = "";
     for (int i = 0; i < n; i++)
         snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s", i ? ", " : "", words[i]);
-    return value ? rw_cli_usage(p->cli, "--%s is one of %s, not \"%s\"", option, list, value)
+    return value ? rw_cli_usage(p->cli, "--%s must be one of %s, not \"%s\"", option, list, value)
                  : RW_EXIT_OK;
 }
 
@@ -36,16 +36,16 @@ static int take_output(struct rw_pipe *p)
     const char *file = rw_cli_string(p->cli, "to-file", NULL);
     p->topic = rw_cli_string(p->cli, "to-topic", NULL);
     if (file && p->topic)
-        return rw_cli_usage(p->cli, "there is one output: --to-file or --to-topic");
+        return rw_cli_usage(p->cli, "specify only one output: --to-file or --to-topic");
     p->to = file ? RW_PIPE_TO_FILE : p->topic ? RW_PIPE_TO_TOPIC : RW_PIPE_TO_STDOUT;
     if (!file && (rw_cli_has(p->cli, "rotate-size") || rw_cli_has(p->cli, "rotate-interval") ||
                   rw_cli_has(p->cli, "rotate-count") || rw_cli_has(p->cli, "rotate-compress") ||
                   rw_cli_has(p->cli, "mode") || rw_cli_has(p->cli, "owner")))
-        return rw_cli_usage(p->cli, "--mode, --owner and --rotate-... are for --to-file");
+        return rw_cli_usage(p->cli, "--mode, --owner and --rotate-... require --to-file");
     const bool prints_json = rw_cli_json(p->cli) && !file && !p->topic;
     const char *format = rw_cli_string(p->cli, "format", prints_json ? "json" : "raw");
     if (!rw_pipe_format_named(format, &p->format))
-        return rw_cli_usage(p->cli, "--format is one of raw, json, logfmt, text, not \"%s\"",
+        return rw_cli_usage(p->cli, "--format must be one of raw, json, logfmt, text, not \"%s\"",
                             format);
     int rc = one_of(p, "on-error", policies, 4, &policy);
     p->on_error = (enum rw_pipe_on_error)policy;
@@ -61,10 +61,10 @@ static int take_parser(struct rw_pipe *p)
     if (rw_line_parser_named(parser, &p->parser))
         return RW_EXIT_OK;
     if (strncmp(parser, "pattern:", 8) != 0)
-        return rw_cli_usage(
-            p->cli,
-            "--parse is one of auto, text, json, logfmt, syslog, access, pattern:..., not \"%s\"",
-            parser);
+        return rw_cli_usage(p->cli,
+                            "--parse must be one of auto, text, json, logfmt, syslog, access, "
+                            "pattern:..., not \"%s\"",
+                            parser);
     p->parser = RW_LINE_PATTERN;
     return rw_line_pattern_new(rw_str(parser + 8), &p->pattern, &err) == RW_OK
                ? RW_EXIT_OK
@@ -87,7 +87,8 @@ static int check_time_options(struct rw_pipe *p)
     const char *format = rw_cli_string(p->cli, "time-format", NULL);
     const char *problem = format ? rw_line_time_format_problem(format) : NULL;
     if (has_time_option(p) && !imports(p))
-        return rw_cli_usage(p->cli, "--time-... are for standard input that goes to a topic");
+        return rw_cli_usage(p->cli,
+                            "--time-... options apply only when piping standard input to a topic");
     return problem ? rw_cli_usage(p->cli, "--time-format: %s", problem) : RW_EXIT_OK;
 }
 
@@ -105,7 +106,7 @@ static int take_options(struct rw_pipe *p)
     p->from_end = strcmp(offset, "end") == 0;
     p->commit_ms = rw_cli_int(p->cli, "commit-interval", COMMIT_MS);
     if (!p->from_end && strcmp(offset, "start") != 0)
-        return rw_cli_usage(p->cli, "--offset is start or end, not \"%s\"", offset);
+        return rw_cli_usage(p->cli, "--offset must be start or end, not \"%s\"", offset);
     if (p->group && strcmp(p->from, "-") == 0)
         return rw_cli_usage(p->cli, "--group is for topics: standard input has no offsets");
     if (rw_cli_has(p->cli, "checkpoint") && strcmp(p->from, "-") == 0)
@@ -138,7 +139,7 @@ static int default_path(struct rw_pipe *p, struct rw_buf *out)
     }
     if (rw_os_state_dir(dir, sizeof(dir)))
         return rw_cli_usage(p->cli,
-                            "there is no state directory here: --checkpoint FILE is needed");
+                            "there is no default state directory: --checkpoint FILE is required");
     rw_buf_printf(out, "%s/pipe", dir);
     for (char *c = dir + 1; *c; c++)
         if (*c == '/') {
@@ -267,57 +268,58 @@ static const struct rw_option options[] = {
     {"to-file", 0, RW_OPT_STRING, "FILE", "write lines to this file", "file"},
     {"to-topic", 0, RW_OPT_STRING, "TOPIC", "write records to this topic", "topic"},
     {"parse", 0, RW_OPT_STRING, "FORMAT",
-     "how lines are written: auto, text, json, logfmt, syslog, access, pattern:... (default auto)",
+     "input format: auto, text, json, logfmt, syslog, access, pattern:... (default auto)",
      "auto|text|json|logfmt|syslog|access"},
-    {"time-zone", 0, RW_OPT_STRING, "ZONE", "of times without one, e.g. Europe/Berlin or +02:00",
+    {"time-zone", 0, RW_OPT_STRING, "ZONE",
+     "time zone for timestamps without one, e.g. Europe/Berlin or +02:00", NULL},
+    {"time-field", 0, RW_OPT_STRING, "FIELD", "the field that contains a line's timestamp", NULL},
+    {"time-format", 0, RW_OPT_STRING, "FORMAT", "timestamp format, e.g. '%d/%m/%Y %H:%M:%S'", NULL},
+    {"where", 'w', RW_OPT_STRING, "EXPRESSION", "only lines that match this expression: see --help",
      NULL},
-    {"time-field", 0, RW_OPT_STRING, "FIELD", "the field that has a line's time", NULL},
-    {"time-format", 0, RW_OPT_STRING, "FORMAT", "how times are written, e.g. '%d/%m/%Y %H:%M:%S'",
-     NULL},
-    {"where", 'w', RW_OPT_STRING, "EXPRESSION", "only lines for which this holds: see below", NULL},
     {"format", 'f', RW_OPT_STRING, "FORMAT",
-     "write raw (as it came), json, logfmt or text (the message alone; default raw)",
+     "output format: raw (unchanged), json, logfmt or text (only the message); default raw",
      "raw|json|logfmt|text"},
     {"offset", 'o', RW_OPT_STRING, "OFFSET",
      "where to begin without a checkpoint: start or end (default start)", "start|end"},
-    {"exit", 'e', RW_OPT_FLAG, NULL, "exit at the end of what is there now", NULL},
+    {"exit", 'e', RW_OPT_FLAG, NULL, "exit at the current end of the partitions", NULL},
     {"checkpoint", 0, RW_OPT_STRING, "FILE",
      "where progress is stored (default FILE.checkpoint, or in the state directory)", "file"},
     {"group", 'g', RW_OPT_STRING, "GROUP",
-     "commit progress to this consumer group as well, and begin there without a checkpoint", NULL},
+     "also commit offsets to this consumer group, and resume from them if there is no checkpoint",
+     NULL},
     {"commit-interval", 0, RW_OPT_DURATION, "TIME",
      "make the output durable and store progress this often (default 1s)", NULL},
     {"on-error", 0, RW_OPT_STRING, "POLICY",
-     "lines that can not be parsed: fail, skip, pass or dlq (default fail; with --dlq dlq)",
+     "how to handle unparsable lines: fail, skip, pass or dlq (default fail, or dlq with --dlq)",
      "fail|skip|pass|dlq"},
-    {"dlq", 0, RW_OPT_STRING, "TOPIC", "the topic of dead letters", "topic"},
-    {"key", 'k', RW_OPT_STRING, "FIELD", "the key of the records written is this field", NULL},
-    {"by-key", 0, RW_OPT_FLAG, NULL, "choose the partition by the key, not by the one it came from",
-     NULL},
+    {"dlq", 0, RW_OPT_STRING, "TOPIC", "the dead-letter topic", "topic"},
+    {"key", 'k', RW_OPT_STRING, "FIELD", "use this field as the key of output records", NULL},
+    {"by-key", 0, RW_OPT_FLAG, NULL, "partition by key instead of by source partition", NULL},
     {"compression", 'z', RW_OPT_STRING, "CODEC",
-     "of the records written: none, gzip, snappy, lz4 or zstd (default none)",
+     "compression of output records: none, gzip, snappy, lz4 or zstd (default none)",
      "none|gzip|snappy|lz4|zstd"},
-    {"rotate-size", 0, RW_OPT_STRING, "SIZE", "begin a new file before this one is larger", NULL},
-    {"rotate-interval", 0, RW_OPT_STRING, "TIME", "begin a new file this often, e.g. 1h", NULL},
+    {"rotate-size", 0, RW_OPT_STRING, "SIZE", "rotate the file before it exceeds this size", NULL},
+    {"rotate-interval", 0, RW_OPT_STRING, "TIME", "rotate the file at this interval, e.g. 1h",
+     NULL},
     {"rotate-count", 0, RW_OPT_STRING, "N", "keep this many rotated files", NULL},
     {"rotate-compress", 0, RW_OPT_STRING, "CODEC", "compress rotated files: gzip or zstd",
      "gzip|zstd"},
     {"mode", 0, RW_OPT_STRING, "OCTAL",
-     "permissions of new files (default those of the file before, at first 0640)", NULL},
+     "permissions of new files (default: same as the previous file, initially 0640)", NULL},
     {"owner", 0, RW_OPT_STRING, "USER:GROUP",
-     "owner of new files (default that of the file before)", NULL},
+     "owner of new files (default: same as the previous file)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
     {"rollway pipe app-logs --to-file /var/log/all/app.log --rotate-size 100MiB --rotate-compress "
      "zstd",
-     "a topic into rotated files"},
+     "write a topic to rotated files"},
     {"rollway pipe app-logs -w 'level >= warn' --to-topic app-errors --dlq app-logs.dlq",
-     "what matters into another topic"},
+     "copy matching records to another topic"},
     {"rollway pipe - --parse syslog -f json --to-topic logs </var/log/syslog",
-     "a file as JSON into a topic; rollway collect follows files"},
+     "write a file to a topic as JSON; to follow files, use rollway collect"},
     {"rollway pipe app-logs -e -w 'path =~ \"^/api/\" and status >= 500' -f logfmt",
-     "looking for something"},
+     "print matching lines"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_pipe = {
@@ -328,44 +330,34 @@ const struct rw_command rw_cmd_pipe = {
     .operands_max = 1,
     .summary = "copy, filter and convert lines between topics, files and pipes",
     .text =
-        "Reads records, takes them apart where that is asked for, keeps those for which "
-        "--where holds, and writes them. It "
-        "goes on for ever; with --exit until the end of what is there now.\n"
-        "\n"
-        "The order of each partition is kept: records of one partition go to one partition of "
-        "the other topic, with their key, "
-        "headers and time, unless --by-key or --key say otherwise. Standard input that is parsed "
-        "into a topic is stored under the times of its lines, and the pieces of a container's long "
-        "line are joined.\n"
-        "\n"
-        "Progress is stored after the output is durable, in a checkpoint. In files every "
-        "record is there once, also after a kill or "
-        "a power cut: what was written behind the checkpoint is cut off and comes again. In "
-        "topics it is there at least once. "
-        "Standard output has a checkpoint only with --checkpoint. With --group the offsets are "
-        "committed to a consumer group, too, where the brokers have them; to topics and "
-        "standard output that is progress enough.\n"
-        "\n"
-        "An expression (--where) compares fields: = != < <= > >= (numbers as numbers, levels "
-        "by rank), ~ (contains), =~ (regular expression), and a field alone (it is there); "
-        "with and, or, not and parentheses. Quotes around what is not one word:\n"
-        "\n"
+        "Reads records, parses them if necessary, and writes those that match --where. The command "
+        "runs until it is stopped. With --exit, it stops at the current end of the input.\n\n"
+        "Order is preserved within each partition. Records from one source partition go to one "
+        "destination partition with their key, headers and timestamp, unless --by-key or --key is "
+        "given. When standard input is parsed into a topic, each record gets the timestamp found "
+        "in its line, and long lines that a container runtime has split are joined.\n\n"
+        "Progress is saved in a checkpoint after the output is durable. Files receive each record "
+        "exactly once, even after a kill or power failure: output written after the checkpoint is "
+        "truncated and written again. Topics receive each record at least once. Standard output "
+        "has a checkpoint only with --checkpoint. With --group, offsets are also committed to a "
+        "consumer group, if the brokers support groups. For output to a topic or standard output, "
+        "these offsets are enough to resume.\n\n"
+        "An expression (--where) compares fields: = != < <= > >= (numbers as numbers, levels by "
+        "rank), ~ (contains), =~ (regular expression), and a field name alone (the field exists). "
+        "Combine conditions with and, or, not and parentheses. Quote values that are not a single "
+        "word:\n\n"
         "    level >= warn and (service = api or path =~ \"^/v[12]/\")\n"
-        "    not message ~ \"health check\" and user.id = 42\n"
-        "\n"
-        "level, time and message also find what others call so: lvl, severity, ts, msg; also in "
-        "a line that a container's runtime or a syslog daemon has put into its own. a.b is the "
-        "member b of the object a. Headers are fields too, as in a search.\n"
-        "\n"
-        "A pattern (--parse pattern:...) is text with <fields>; <_> is left out:\n"
-        "\n"
-        "    <ip> - - [<time>] \"<method> <path> <_>\" <status> <bytes>\n"
-        "\n"
-        "Lines that can not be parsed end the command, nothing lost (fail); or are left out "
-        "(skip), written as they came (pass), or "
-        "go to the topic of --dlq as they were, with the headers rollway.dlq.reason, .code "
-        "(parse_error, no_value, too_large), .topic, "
-        ".partition, .offset and .time. `rollway dlq` shows and replays them.",
+        "    not message ~ \"health check\" and user.id = 42\n\n"
+        "The fields level, time and message also match their common aliases (lvl, severity, ts, "
+        "msg), including in a line that a container runtime or syslog daemon has wrapped. a.b is "
+        "the member b of the object a. Headers are fields too, as in a search.\n\n"
+        "A pattern (--parse pattern:...) is text with <fields>; <_> is discarded:\n\n"
+        "    <ip> - - [<time>] \"<method> <path> <_>\" <status> <bytes>\n\n"
+        "--on-error decides what happens to a line that cannot be parsed: fail stops the command "
+        "without losing data, skip drops the line, and pass writes it unchanged. dlq writes it "
+        "unchanged to the --dlq topic, with the headers rollway.dlq.reason, .code (parse_error, "
+        "no_value, too_large), .topic, .partition, .offset and .time. `rollway dlq` shows and "
+        "replays these records.",
     .options = options,
     .examples = examples,
     .run = run_pipe,

@@ -86,9 +86,10 @@ int rw_pipe_group_commit(struct rw_pipe *p, bool last)
     }
     p->dirty = false;
     if (at >= 0)
-        return rw_cli_fail(p->cli, RW_EXIT_EXISTS, "one pipe for a group; is another one running?",
-                           "somebody else commits offsets of group %s: %s, partition %d is at "
-                           "%lld, not at %lld",
+        return rw_cli_fail(p->cli, RW_EXIT_EXISTS,
+                           "only one pipe can use a group; is another one running?",
+                           "another client is committing offsets of group %s: %s, partition %d is "
+                           "at %lld, not at %lld",
                            p->group, p->from, at, (long long)g->found[at], (long long)g->known[at]);
     return rc ? rw_cli_client_fail(&p->groups, rc) : RW_EXIT_OK;
 }

@@ -85,10 +85,12 @@ static void pass_on(void *arg, const struct rw_record *emitted)
 static void tell_untimed(struct rw_pipe *p, const char *why)
 {
     if (p->import->lacks_settings)
-        why = "the topic's retention is not known: that needs the right DescribeConfigs";
+        why = "the topic's retention is not known: reading it requires the DescribeConfigs "
+              "permission";
     const char *name = strstr(why, "_time_");
     p->import->has_told_untimed = true;
-    rw_cli_note(p->cli, "line %lld and others like it get the time of arrival; %.*s%s%s",
+    rw_cli_note(p->cli,
+                "line %lld and similar lines are timestamped with the time of arrival; %.*s%s%s",
                 (long long)p->read, (int)(name ? (size_t)(name - why) : strlen(why)), why,
                 name ? "--time-" : "", name ? name + strlen("_time_") : "");
 }
@@ -167,7 +169,7 @@ int rw_pipe_import_line(struct rw_pipe *p, const struct rw_pipe_item *r)
     struct rw_pipe_import *import = p->import;
     const uint64_t rejected = import->reader.in.rejected;
     if (p->read == 1 && is_compressed(rw_text_of(r->record->value)))
-        return rw_cli_fail(p->cli, RW_EXIT_FAILED, "zcat, zstdcat or lz4cat makes lines of it",
+        return rw_cli_fail(p->cli, RW_EXIT_FAILED, "decompress it with zcat, zstdcat or lz4cat",
                            "standard input is compressed");
     struct rw_str text = as_utf8(import, r->record->value);
     if (import->utf8.failed)

@@ -20,12 +20,12 @@ static int bad_line(struct rw_pipe *p, const char *hint, const char *reason)
 int rw_pipe_too_long(struct rw_pipe *p, size_t most)
 {
     char size[RW_HUMAN_SIZE], reason[64];
-    snprintf(reason, sizeof(reason), "it has more than %s", rw_human_bytes(size, most));
+    snprintf(reason, sizeof(reason), "it is longer than %s", rw_human_bytes(size, most));
     p->read++;
     if (p->on_error == RW_PIPE_FAIL)
-        return bad_line(p, "--on-error skip leaves such lines out", reason);
+        return bad_line(p, "--on-error skip drops such lines", reason);
     p->skipped++; /* no topic takes it either */
-    rw_cli_note(p->cli, "line %lld is left out: %s", (long long)p->read, reason);
+    rw_cli_note(p->cli, "line %lld is skipped: %s", (long long)p->read, reason);
     return RW_EXIT_OK;
 }
 
@@ -44,8 +44,8 @@ static int refused(struct rw_pipe *p, const struct rw_pipe_item *r, const char *
     default:
         break;
     }
-    const char *hint =
-        "--dlq TOPIC keeps such records, --on-error pass or skip lets them through or out";
+    const char *hint = "--dlq TOPIC keeps such records, --on-error pass writes them unchanged, and "
+                       "--on-error skip drops them";
     if (r->partition < 0)
         return bad_line(p, hint, reason);
     return rw_cli_fail(p->cli, RW_EXIT_FAILED, hint, "%s, partition %d, offset %lld: %s", r->topic,

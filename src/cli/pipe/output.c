@@ -89,12 +89,12 @@ static int truncate_to_checkpoint(struct rw_pipe *p, const char *path)
         if (rc == RW_E_INVAL)
             rw_cli_note(
                 p->cli,
-                "%s is not the file that the checkpoint is about; it is appended to as it is",
+                "%s is not the file that the checkpoint refers to; appending without truncating it",
                 path);
         else if (!rc)
             rw_cli_note(p->cli,
-                        "%llu bytes of %s were written and not noted before the pipe was killed: "
-                        "they come again",
+                        "%llu bytes of %s were written after the last checkpoint, before the pipe "
+                        "was killed: they will be written again",
                         (unsigned long long)(size - place->length), path);
         rc = rc == RW_E_INVAL ? RW_OK : rc;
     }
@@ -183,8 +183,7 @@ static void undo_partial_write(struct rw_pipe *p, const char *path, const struct
     int rc = f.device == mark->device && f.inode == mark->inode ? rw_os_append_cut(&f, mark->offset)
                                                                 : RW_OK;
     if (rc)
-        rw_cli_note(p->cli, "%s: a piece of what did not fit stays there: %s", path,
-                    rw_code_text(rc));
+        rw_cli_note(p->cli, "%s: cannot remove a partial write: %s", path, rw_code_text(rc));
     rw_os_append_close(&f);
 }
 
@@ -220,17 +219,16 @@ static int write_file(struct rw_pipe *p)
             rw_cli_note(p->cli, "%s: %s; trying again", path, rw_code_text(rc));
         told = true;
         if (rw_cli_interrupted())
-            return p->consumer
-                       ? rw_cli_fail(p->cli, RW_EXIT_INTERRUPTED, NULL,
-                                     "not everything could be written; the next start goes on from "
-                                     "what was")
-                       : rw_cli_fail(p->cli, RW_EXIT_INTERRUPTED, NULL,
-                                     "%zu lines of standard input could not be written",
-                                     p->pending_lines);
+            return p->consumer ? rw_cli_fail(p->cli, RW_EXIT_INTERRUPTED, NULL,
+                                             "some records could not be written; the next start "
+                                             "resumes after those that were")
+                               : rw_cli_fail(p->cli, RW_EXIT_INTERRUPTED, NULL,
+                                             "%zu lines of standard input could not be written",
+                                             p->pending_lines);
         nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
     }
     if (told)
-        rw_cli_note(p->cli, "%s is written again", path);
+        rw_cli_note(p->cli, "writing to %s has resumed", path);
     p->pending_lines = 0;
     return RW_EXIT_OK;
 }
@@ -244,7 +242,7 @@ static int flush_file(struct rw_pipe *p)
     /* What a failed sync has lost can not be told: the next start writes it again from the
      * checkpoint on. */
     return rc ? rw_cli_fail(p->cli, RW_EXIT_FAILED,
-                            p->consumer ? "the next start goes on from the last checkpoint" : NULL,
+                            p->consumer ? "the next start resumes from the last checkpoint" : NULL,
                             "%s could not be synced: %s", rw_cli_string(p->cli, "to-file", ""),
                             rw_code_text(rc))
               : RW_EXIT_OK;

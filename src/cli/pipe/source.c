@@ -50,9 +50,8 @@ static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work
         }
         if (begin > all_ends[i]) {
             rc = rw_client_fail(&p->source.err, RW_E_RANGE,
-                                "%s, partition %d ends at %lld, before the checkpoint's %lld: is "
-                                "it another topic of "
-                                "this name? Remove the checkpoint to begin anew",
+                                "%s, partition %d ends at %lld, before the checkpoint's %lld: was "
+                                "the topic recreated? Remove the checkpoint to start over",
                                 p->from, from + i, (long long)all_ends[i], (long long)begin);
             break;
         }
@@ -92,9 +91,9 @@ static int check_topic(struct rw_pipe *p, const struct rw_topic *t)
                                     "%s was deleted and created again while the pipe ran", p->from)
                    : rw_client_fail(
                          &p->source.err, RW_E_RANGE,
-                         "%s is another topic than the one of the checkpoint %s: it was deleted "
-                         "and created again, or this is another cluster (--checkpoint FILE keeps "
-                         "them apart). Remove the checkpoint to begin anew",
+                         "%s is not the topic that the checkpoint %s refers to: it was deleted and "
+                         "created again, or this is another cluster (use a separate --checkpoint "
+                         "FILE for each). Remove the checkpoint to start over",
                          p->from, p->checkpoint.path);
     memcpy(known->topic_id, id, sizeof(id));
     p->topic_id = t->id;
@@ -364,7 +363,7 @@ static int decode(struct rw_pipe *p, struct input *in, bool end)
         in->text = in->raw;
         in->raw = empty;
     } else if (in->encoding == RW_ENCODING_UTF32) {
-        return rw_cli_fail(p->cli, RW_EXIT_FAILED, "iconv -f UTF-32 -t UTF-8 makes UTF-8 of it",
+        return rw_cli_fail(p->cli, RW_EXIT_FAILED, "convert it with iconv -f UTF-32 -t UTF-8",
                            "standard input is encoded in UTF-32");
     } else if (in->encoding != RW_ENCODING_UNKNOWN) {
         rw_buf_consume(&in->raw, rw_utf16_to_utf8(in->encoding, raw, end, &in->text));
@@ -418,7 +417,7 @@ int rw_pipe_read_stdin(struct rw_pipe *p)
     rw_buf_deinit(&in.raw);
     rw_buf_deinit(&in.text);
     if (rc == RW_EXIT_OK && failure)
-        return rw_cli_fail(p->cli, RW_EXIT_FAILED, NULL, "standard input can not be read: %s",
+        return rw_cli_fail(p->cli, RW_EXIT_FAILED, NULL, "standard input cannot be read: %s",
                            strerror(failure));
     return rc == RW_EXIT_OK && rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : rc;
 }

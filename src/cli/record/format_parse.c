@@ -183,7 +183,7 @@ static int take_regex(struct parse *p, struct rw_format_token *t, const char *s,
     char why[RW_REGEX_WHY];
     int rc = rw_regex_new(s, (size_t)n, RW_REGEX_AT_START, &t->regex, why);
     if (rc)
-        return rc == RW_E_NOMEM ? rc : wrong(p, "this is no regular expression, before");
+        return rc == RW_E_NOMEM ? rc : wrong(p, "invalid regular expression ending");
     t->mode = RW_FORMAT_REGEX;
     return RW_OK;
 }
@@ -193,7 +193,8 @@ static int take_unpack(struct parse *p, struct rw_format_token *t, const char *s
     int rc = copy_literal(t, s, n);
     t->mode = RW_FORMAT_UNPACK;
     if (rc == RW_OK && !rw_format_unpack_check(t->literal))
-        rc = wrong(p, "unpack[] knows < > x b B h H i I q Q c . s $; before");
+        rc = wrong(p,
+                   "unpack[] accepts only < > x b B h H i I q Q c . s $; see the modifier ending");
     return rc;
 }
 
@@ -204,7 +205,7 @@ static int parse_inner(struct parse *p, const char *s, int n, struct rw_format_t
     if (!copy)
         return RW_E_NOMEM;
     memcpy(copy, n < 0 ? simple : s, n < 0 ? sizeof(simple) - 1 : (size_t)n);
-    int rc = p->depth > 0 ? wrong(p, "headers inside of headers")
+    int rc = p->depth > 0 ? wrong(p, "header fields cannot be nested")
                           : rw_format_parse(copy, false, &t->inner, p->error);
     rw_free(copy);
     for (int i = 0; rc == RW_OK && i < t->inner->n_tokens; i++)
@@ -224,7 +225,7 @@ static int modifier(struct parse *p, struct rw_format_token *t, const char *s, i
         for (size_t i = 0; n >= 0 && i < RW_COUNT(attributes); i++)
             if (equals_word(s, n, attributes[i]))
                 return copy_literal(t, s, n);
-        return wrong(p, "%a wants {compression}, {timestamp-type}, {transactional} or {control}");
+        return wrong(p, "%a needs {compression}, {timestamp-type}, {transactional} or {control}");
     }
     if (n < 0)
         return RW_OK;
@@ -241,7 +242,7 @@ static int modifier(struct parse *p, struct rw_format_token *t, const char *s, i
         return take_regex(p, t, between, between_n);
     if (text ? text_mode(s, n, t) : number_mode(s, n, t))
         return RW_OK;
-    return wrong(p, "unknown words in braces before");
+    return wrong(p, "unknown modifier in braces ending");
 }
 
 static void free_token(struct rw_format_token *t)

@@ -44,12 +44,12 @@ int rw_format_check_input(const struct rw_format *f, char error[160])
         bool delimited = i + 1 == f->n_tokens || f->tokens[i + 1].field == 0;
         some |= t->field != 0;
         if (t->field && !strchr("tkvTKVpdhHo", t->field)) {
-            snprintf(error, 160, "%%%c can not be read from input", t->field);
+            snprintf(error, 160, "%%%c cannot be read from input", t->field);
             return RW_E_INVAL;
         }
         if (t->mode == RW_FORMAT_STRFTIME || t->mode == RW_FORMAT_JSON ||
             t->mode == RW_FORMAT_BOOL || t->mode == RW_FORMAT_UNPACK) {
-            snprintf(error, 160, "the words in braces after %%%c are for output only", t->field);
+            snprintf(error, 160, "the modifier after %%%c is for output only", t->field);
             return RW_E_INVAL;
         }
         bool binary =
@@ -57,16 +57,14 @@ int rw_format_check_input(const struct rw_format *f, char error[160])
         if (length >= 0)
             sized[length] = true;
         if (t->field && !delimited && !binary && !(text >= 0 && sized[text]) && t->field != 'h') {
-            snprintf(error, 160, "where does %%%c end? a delimiter or a length must tell",
-                     t->field);
+            snprintf(error, 160, "%%%c needs a delimiter or a length to mark its end", t->field);
             return RW_E_INVAL;
         }
         if (t->inner) {
             int rc = rw_format_check_input(t->inner, error);
             int n = t->inner->n_tokens;
             if (rc == RW_OK && (n == 0 || t->inner->tokens[n - 1].field)) {
-                snprintf(error, 160,
-                         "where does a header end? a delimiter must tell inside of %%h{}");
+                snprintf(error, 160, "%%h{} needs a delimiter inside to mark the end of a header");
                 rc = RW_E_INVAL;
             }
             if (rc != RW_OK)
@@ -74,7 +72,7 @@ int rw_format_check_input(const struct rw_format *f, char error[160])
         }
     }
     if (!some)
-        snprintf(error, 160, "a format to read needs a field, for example %%v");
+        snprintf(error, 160, "an input format needs a field, for example %%v");
     return some ? RW_OK : RW_E_INVAL;
 }
 

@@ -37,4 +37,4 @@ RW_MUST int rw_record_json_read(struct rw_str text, struct rw_buf *scratch,
 /* What to tell somebody whose line was refused, and once, with the line's number, when `unknown` is
  * there. */
 extern const char rw_record_json_hint[];
-#define RW_RECORD_JSON_UNKNOWN "line %lld: \"%.*s\" is no field of a record, and is left out"
+#define RW_RECORD_JSON_UNKNOWN "line %lld: \"%.*s\" is not a record field, and is ignored"

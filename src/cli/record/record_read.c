@@ -21,11 +21,12 @@
 #include "cli/suggest.h"
 
 const char rw_record_json_hint[] =
-    "a line is like {\"key\":\"k\",\"value\":\"v\",\"timestamp\":0,"
-    "\"headers\":[{\"key\":\"h\",\"value\":\"v\"}]}; \"value\":null is a tombstone";
+    "a line must look like "
+    "{\"key\":\"k\",\"value\":\"v\",\"timestamp\":0,\"headers\":[{\"key\":\"h\",\"value\":\"v\"}]};"
+    " \"value\":null is a tombstone";
 
 #define NOT_TEXT                                                                                   \
-    "this is no text, null or {\"base64\":\"...\"}: other JSON is written as a string, as jq's "   \
+    "expected a string, null or {\"base64\":\"...\"}: encode other JSON as a string, as jq's "     \
     "tojson does"
 
 enum part { ELSEWHERE, KEY, VALUE, TIMESTAMP, HEADERS, BROKEN };
@@ -83,7 +84,7 @@ static int string(const struct rw_json_scan *s, struct rw_buf *out, struct rw_st
     size_t n = rw_json_decode(text, p, &halves);
     out->n += n;
     *ret = rw_slice(p, n);
-    return halves ? rw_json_wrong(s, "half of a surrogate pair before this") : RW_OK;
+    return halves ? rw_json_wrong(s, "incomplete surrogate pair before this position") : RW_OK;
 }
 
 static int name_of(struct reader *r, const struct rw_json_value *name, struct rw_str *ret)
@@ -113,7 +114,7 @@ static int base64(struct reader *r, struct rw_json_scan s, struct rw_slice *ret)
     rc = rw_base64_decode(RW_BASE64_RAW, (struct rw_str){(const char *)text.p, (int32_t)text.n},
                           r->out);
     if (rc)
-        return rc == RW_E_INVAL ? rw_json_wrong(&s, "no base64 before this") : rc;
+        return rc == RW_E_INVAL ? rw_json_wrong(&s, "invalid base64 before this position") : rc;
     size_t n = r->out->n - from - text.n;
     memmove(r->out->p + from, r->out->p + from + text.n, n);
     r->out->n = from + n;
@@ -161,7 +162,7 @@ static int header_name(struct reader *r, const struct rw_json_value *v, struct r
 /* {"key": "...", "value": "..."} */
 static int header(struct reader *r, struct rw_json_scan s, struct rw_record_header *h)
 {
-    static const char shape[] = "a header is {\"key\":\"...\",\"value\":\"...\"}";
+    static const char shape[] = "a header must be {\"key\":\"...\",\"value\":\"...\"}";
     struct rw_json_value name, v;
     struct rw_str is;
     bool value = false;
@@ -202,7 +203,7 @@ static int headers(struct reader *r, const struct rw_json_value *v)
             if (!rc)
                 rc = rw_json_next_element(&s, &element);
             if (rc == RW_E_NOT_FOUND)
-                return rw_json_wrong(&s, "a header without a value before this");
+                return rw_json_wrong(&s, "a header without a value before this position");
             if (!rc)
                 rc = bytes(r, &element, &h->value);
         } else {
@@ -221,7 +222,8 @@ static int timestamp(struct reader *r, const struct rw_json_value *v)
     r->line->has_timestamp = true;
     return v->kind == RW_JSON_NUMBER && rw_units_parse_int(v->text, &r->line->timestamp)
                ? RW_OK
-               : wrong_value(&r->scan, v, "a time is a whole number of milliseconds since 1970");
+               : wrong_value(&r->scan, v,
+                             "a timestamp must be a whole number of milliseconds since 1970");
 }
 
 static const struct field *find_field(struct rw_str name)
@@ -253,7 +255,7 @@ static int beside(struct reader *r, const struct rw_json_value *v, struct rw_str
     const bool is_message = place == &d->key.message || place == &d->value.message;
     struct rw_slice text;
     if (is_message && v->kind != RW_JSON_STRING && v->kind != RW_JSON_NULL)
-        return wrong_value(&r->scan, v, "the name of a message is a string");
+        return wrong_value(&r->scan, v, "a message name must be a string");
     const int rc = is_message ? bytes(r, v, &text) : as_written(v, &text);
     *place = (struct rw_str){(const char *)text.p, (int32_t)text.n};
     return rc;
@@ -277,8 +279,9 @@ static int member(struct reader *r, const struct rw_json_value *name, const stru
     if (place && (is.p[0] == 'k' ? r->line->key_is_json : r->line->value_is_json))
         return beside(r, v, place);
     if (place)
-        return wrong_value(&r->scan, name,
-                           "this part needs its schema too: give --schema and --key-schema");
+        return wrong_value(
+            &r->scan, name,
+            "this key or value needs its schema too: give --schema and --key-schema");
     if (encodes && rw_str_is(is, "decode_error"))
         return wrong_value(&r->scan, name, "this record was not decoded");
     const struct field *f = find_field(is);
@@ -288,7 +291,7 @@ static int member(struct reader *r, const struct rw_json_value *name, const stru
         return RW_OK;
     }
     if (f->part != ELSEWHERE && r->seen & 1u << f->part)
-        return wrong_value(&r->scan, name, "this is given twice");
+        return wrong_value(&r->scan, name, "this field is given twice");
     r->seen |= 1u << f->part;
     r->kcat |= rw_str_is(is, "payload");
     switch (f->part) {
@@ -332,12 +335,13 @@ static int members(struct reader *r, struct rw_str text)
     if (rc == RW_E_NOT_FOUND)
         return rw_json_end_of_text(&r->scan);
     if (*text.p == '[')
-        return rw_json_wrong(&r->scan,
-                             "a line is one record, not an array: jq -c '.[]' writes it so");
+        return rw_json_wrong(
+            &r->scan, "each line must be one record, not an array: convert it with jq -c '.[]'");
     if (*text.p == '{' && !ends_here(text)) {
         r->scan.at = text.p + text.n;
-        return rw_json_wrong(&r->scan,
-                             "the record goes on behind its line: jq -c . writes each on one line");
+        return rw_json_wrong(
+            &r->scan,
+            "the record continues past the end of its line: jq -c . writes each on one line");
     }
     return rc;
 }
@@ -364,14 +368,15 @@ static int check_record_complete(const struct reader *r, struct rw_str text)
         const char *meant = find_field(name.text) ? NULL : find_meant(r, name.text);
         if (meant)
             return rw_err_set(r->scan.err, RW_E_INVAL,
-                              "\"%.*s\" is no field of a record: did you mean \"%s\"?",
+                              "\"%.*s\" is not a record field: did you mean \"%s\"?",
                               name.text.n < 40 ? (int)name.text.n : 40, name.text.p, meant);
     }
     if (r->seen & 1u << VALUE)
         return RW_OK;
     if (!unknown.p)
         return rw_err_set(r->scan.err, RW_E_INVAL, "there is no \"value\"");
-    return rw_err_set(r->scan.err, RW_E_INVAL, "there is no \"value\", but \"%.*s\"",
+    return rw_err_set(r->scan.err, RW_E_INVAL,
+                      "there is no \"value\" field; found \"%.*s\" instead",
                       unknown.n < 40 ? (int)unknown.n : 40, unknown.p);
 }
 

@@ -41,10 +41,10 @@ static int read_file(struct rw_cli *cli, const char *path, struct rw_schema_set 
     const int rc = error ? RW_OK : read_text(rw_slice(rw_buf_cstr(&bytes), bytes.n), into, &err);
     rw_buf_deinit(&bytes);
     if (error)
-        return rw_cli_fail(cli, error == ENOENT ? RW_EXIT_NOT_FOUND : RW_EXIT_FAILED,
-                           error == ENOENT ? "a registry's address begins with http:// or https://"
-                                           : NULL,
-                           "cannot read %s: %s", path, strerror(error));
+        return rw_cli_fail(
+            cli, error == ENOENT ? RW_EXIT_NOT_FOUND : RW_EXIT_FAILED,
+            error == ENOENT ? "a registry's address must begin with http:// or https://" : NULL,
+            "cannot read %s: %s", path, strerror(error));
     return rc ? rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "nothing was imported: %s: %s", path,
                             err.text)
               : RW_EXIT_OK;
@@ -90,17 +90,16 @@ static int run_import(struct rw_cli *cli, struct rw_cli_client *client, struct r
     const char *from = rw_cli_operand(cli, 0);
     const int64_t highest_id = rw_cli_int(cli, "highest-id", 0);
     struct rw_schema_set source = {0};
-    struct rw_schema_merge m = {
-        &client->admin,
-        print_conflict,
-        "the source",
-        "records name their schemas by id, so two registries that have both "
-        "given one cannot be joined: import into an empty one",
-        .updates = rw_cli_has(cli, "update"),
-        .names_unparsed = true};
+    struct rw_schema_merge m = {&client->admin,
+                                print_conflict,
+                                "the source",
+                                "records refer to schemas by id, so registries that assigned the "
+                                "same id cannot be merged: import into an empty registry",
+                                .updates = rw_cli_has(cli, "update"),
+                                .names_unparsed = true};
     (void)arena;
     if (highest_id < 0 || highest_id >= INT32_MAX)
-        return rw_cli_usage(cli, "--highest-id is a number from 0 to %d", INT32_MAX - 1);
+        return rw_cli_usage(cli, "--highest-id must be a number from 0 to %d", INT32_MAX - 1);
     int status = rw_text_begins(rw_str(from), "http://") || rw_text_begins(rw_str(from), "https://")
                      ? rw_other_registry_read(cli, from, &source)
                      : read_file(cli, from, &source);
@@ -124,16 +123,16 @@ static int run_import(struct rw_cli *cli, struct rw_cli_client *client, struct r
 static const struct rw_option import_options[] = {
     {"dry", 0, RW_OPT_FLAG, NULL, "only compare, and show what would be imported", NULL},
     {"update", 0, RW_OPT_FLAG, NULL,
-     "where levels, modes or soft deletions differ, take the source's", NULL},
-    {"highest-id", 0, RW_OPT_INT, "ID", "give new schemas only ids above this", NULL},
-    {"source-ca", 0, RW_OPT_STRING, "FILE", "the authority of the source's certificate", "file"},
+     "overwrite compatibility levels, modes and soft deletions that differ from the source", NULL},
+    {"highest-id", 0, RW_OPT_INT, "ID", "assign only ids above this one to new schemas", NULL},
+    {"source-ca", 0, RW_OPT_STRING, "FILE", "the CA certificate for verifying the source", "file"},
     {"source-cert", 0, RW_OPT_STRING, "FILE", "a client certificate for the source", "file"},
-    {"source-key", 0, RW_OPT_STRING, "FILE", "and its key", "file"},
+    {"source-key", 0, RW_OPT_STRING, "FILE", "the private key of the client certificate", "file"},
     {0}};
 
 static const struct rw_example import_examples[] = {
     {"rollway schema import http://old-registry:8081", "from a running registry"},
-    {"rollway schema import schemas.json", "what rollway schema export has written"},
+    {"rollway schema import schemas.json", "from a file written by rollway schema export"},
     {0}};
 
 const struct rw_command rw_cmd_schema_import = {
@@ -143,16 +142,14 @@ const struct rw_command rw_cmd_schema_import = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "copy another registry's schemas, with their ids",
-    .text =
-        "Adds all subjects with their ids, versions, references, levels and modes, also the "
-        "soft-deleted ones. The global mode stays as it is. FILE is an export or a list of "
-        "versions in JSON, and - is standard input.\n\n"
-        "If an id, a GUID or a version means something else here, nothing is changed and the "
-        "status is "
-        "6. The command can be repeated, also after it was killed. It needs Alter on the "
-        "cluster.\n\n"
-        "The source's login is USER:PASSWORD in ROLLWAY_SOURCE_LOGIN or in the URL, or a bearer "
-        "token in ROLLWAY_SOURCE_TOKEN.",
+    .text = "Imports all subjects, including soft-deleted ones, with their ids, versions, "
+            "references, compatibility levels and modes. The global mode is not changed. FILE is "
+            "an export or a JSON list of versions, and - is standard input.\n\n"
+            "If an id, GUID or version conflicts with one in this registry, nothing is changed and "
+            "the exit status is 6. The command is safe to run again, even after it was killed. It "
+            "requires the Alter permission on the cluster.\n\n"
+            "Give the source's credentials as USER:PASSWORD in ROLLWAY_SOURCE_LOGIN or in the URL, "
+            "or as a bearer token in ROLLWAY_SOURCE_TOKEN.",
     .options = import_options,
     .examples = import_examples,
     .run_with_client = run_import};
@@ -176,16 +173,17 @@ static int run_export(struct rw_cli *cli, struct rw_cli_client *client, struct r
     if (!status && is_file && (rc = rw_file_replace(rw_os_env(), path, text.p, text.n, true)))
         status = rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
     if (!status && all.n_left_out > 0)
-        status =
-            rw_cli_fail(cli, RW_EXIT_PARTLY, NULL,
-                        "another registry's contexts, or ids that it gave twice, are left out");
+        status = rw_cli_fail(
+            cli, RW_EXIT_PARTLY, NULL,
+            "schema contexts or duplicate ids written by another registry are left out");
     rw_buf_deinit(&text);
     rw_schema_set_deinit(&all);
     return status;
 }
 
 static const struct rw_example export_examples[] = {
-    {"rollway schema export schemas.json", "the file is replaced only when it is whole"}, {0}};
+    {"rollway schema export schemas.json", "the file is replaced only when the export is complete"},
+    {0}};
 
 const struct rw_command rw_cmd_schema_export = {
     .name = "schema export",
@@ -193,10 +191,9 @@ const struct rw_command rw_cmd_schema_export = {
     .operands_complete = "file",
     .operands_max = 1,
     .summary = "write all schemas to a file, for an import",
-    .text =
-        "Writes all versions with their ids, the levels and modes, the erased ids and the highest "
-        "one, as they are at one moment. Without FILE the JSON goes to standard output. It "
-        "needs Alter on the cluster.",
+    .text = "Writes a consistent snapshot of all versions with their ids, the compatibility levels "
+            "and modes, the permanently deleted ids and the highest id. Without FILE, the JSON "
+            "goes to standard output. Requires the Alter permission on the cluster.",
     .examples = export_examples,
     .run_with_client = run_export,
     .timeout_ms = RW_CLI_TIMEOUT_MS};

@@ -31,11 +31,11 @@ static int read_text(struct rw_cli *cli, const char *path, struct rw_buf *text)
     if (error)
         return rw_cli_fail(cli, error == ENOENT ? RW_EXIT_NOT_FOUND : RW_EXIT_FAILED, NULL,
                            "cannot read %s: %s", path,
-                           error == EFBIG ? "a schema has at most 1 MiB" : strerror(error));
+                           error == EFBIG ? "a schema can be at most 1 MiB" : strerror(error));
     if (text->failed)
         return rw_cli_out_of_memory(cli);
     if (encoding == RW_ENCODING_UTF32 || !rw_utf8_valid(text->p, text->n))
-        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s is no text in UTF-8 or UTF-16", path);
+        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s is not UTF-8 or UTF-16 text", path);
     return RW_EXIT_OK;
 }
 
@@ -61,7 +61,7 @@ static int add_reference(struct rw_cli *cli, const char *given, struct rw_json *
     const char *equals = strchr(given, '='), *colon = strrchr(given, ':');
     int32_t version = 0;
     if (!equals || !colon || colon < equals || !rw_member_int(rw_str(colon + 1), &version))
-        return rw_cli_usage(cli, "a reference is NAME=SUBJECT:VERSION, not \"%s\"", given);
+        return rw_cli_usage(cli, "a reference must be NAME=SUBJECT:VERSION, not \"%s\"", given);
     rw_json_object(j, NULL);
     rw_json_str(j, "name", (struct rw_str){given, (int32_t)(equals - given)});
     rw_json_str(j, "subject", (struct rw_str){equals + 1, (int32_t)(colon - equals - 1)});
@@ -77,7 +77,8 @@ static int write_body(struct rw_cli *cli, struct rw_str text, struct rw_arena *a
     const int format = type ? rw_member_choice(rw_str(type), rw_schema_type_names)
                             : format_of_file(path, text, arena);
     if (format < 0)
-        return rw_cli_usage(cli, "say what %s is: --type avro, protobuf or json", path);
+        return rw_cli_usage(cli, "specify the schema type of %s: --type avro, protobuf or json",
+                            path);
     struct rw_json j = rw_json_begin_object(body, 0);
     rw_json_cstr(&j, "schemaType", rw_schema_type_names[format]);
     rw_json_str(&j, "schema", text);
@@ -155,11 +156,12 @@ static int check_file(struct rw_cli *cli, struct rw_cli_client *client, struct r
 }
 
 static const struct rw_option options[] = {
-    {"type", 't', RW_OPT_STRING, "TYPE", "avro, protobuf or json (default: by the file)",
+    {"type", 't', RW_OPT_STRING, "TYPE", "avro, protobuf or json (default: detected from the file)",
      "avro|protobuf|json"},
-    {"reference", 'r', RW_OPT_LIST, "NAME=SUBJECT:N", "a version that it names; may be repeated",
-     NULL},
-    {"normalize", 0, RW_OPT_FLAG, NULL, "sort and qualify it first", NULL},
+    {"reference", 'r', RW_OPT_LIST, "NAME=SUBJECT:N",
+     "a schema version that this schema references; may be repeated", NULL},
+    {"normalize", 0, RW_OPT_FLAG, NULL,
+     "normalize the schema first (sort it and qualify its names)", NULL},
     {0}};
 
 static const struct rw_example register_examples[] = {
@@ -175,16 +177,17 @@ const struct rw_command rw_cmd_schema_register = {
     .operands_min = 2,
     .operands_max = 2,
     .summary = "add a version to a subject",
-    .text = "The schema must fit the subject's level. One that the subject has already keeps its "
-            "version and id. The FILE - is standard input. The NAME of a reference is Avro's full "
-            "name, the path of an import, or a $ref.",
+    .text =
+        "The schema must satisfy the subject's compatibility level. If the subject already has the "
+        "schema, its version and id are unchanged. If FILE is -, standard input is read. The NAME "
+        "of a reference is an Avro full name, a Protobuf import path, or a JSON Schema $ref.",
     .options = options,
     .examples = register_examples,
     .run_with_client = register_file,
     .timeout_ms = RW_CLI_TIMEOUT_MS};
 
 static const struct rw_example check_examples[] = {
-    {"rollway schema check orders-value order.avsc", "before a change is merged"}, {0}};
+    {"rollway schema check orders-value order.avsc", "check a change before merging it"}, {0}};
 
 const struct rw_command rw_cmd_schema_check = {
     .name = "schema check",
@@ -192,9 +195,9 @@ const struct rw_command rw_cmd_schema_check = {
     .operands_complete = "file",
     .operands_min = 2,
     .operands_max = 2,
-    .summary = "test whether a schema fits a subject's level",
-    .text =
-        "Nothing is stored. If it does not fit, the reasons are printed and the exit code is 1.",
+    .summary = "test whether a schema is compatible with a subject",
+    .text = "Nothing is stored. If the schema is incompatible, the reasons are printed and the "
+            "exit status is 1.",
     .options = options,
     .examples = check_examples,
     .run_with_client = check_file,

@@ -67,7 +67,8 @@ static int mode(struct rw_cli *cli, struct rw_cli_client *client, struct rw_aren
 static const struct rw_option level_options[] = {
     {"set", 0, RW_OPT_STRING, "LEVEL", "change it",
      "BACKWARD|BACKWARD_TRANSITIVE|FORWARD|FORWARD_TRANSITIVE|FULL|FULL_TRANSITIVE|NONE"},
-    {"unset", 0, RW_OPT_FLAG, NULL, "go back to the default, also for normalize", NULL},
+    {"unset", 0, RW_OPT_FLAG, NULL, "revert the level and the normalize setting to the default",
+     NULL},
     {0}};
 
 static const struct rw_example level_examples[] = {
@@ -81,10 +82,11 @@ const struct rw_command rw_cmd_schema_level = {
     .operands = "[SUBJECT]",
     .operands_max = 1,
     .summary = "show or set a compatibility level",
-    .text = "Without a subject it is about the default. With BACKWARD a new schema must read the "
-            "records of the latest version, with FORWARD that version must read the new records, "
-            "and FULL asks for both. With _TRANSITIVE behind them they count every version. NONE "
-            "checks nothing.",
+    .text =
+        "Without a subject, the command applies to the global default. With BACKWARD, a new schema "
+        "must be able to read records written with the latest version. With FORWARD, the latest "
+        "version must be able to read records written with the new schema. FULL requires both. The "
+        "_TRANSITIVE variants check against every version. NONE disables the check.",
     .options = level_options,
     .examples = level_examples,
     .run_with_client = level,
@@ -92,8 +94,8 @@ const struct rw_command rw_cmd_schema_level = {
 
 static const struct rw_option mode_options[] = {
     {"set", 0, RW_OPT_STRING, "MODE", "change it", "READWRITE|READONLY|READONLY_OVERRIDE|IMPORT"},
-    {"unset", 0, RW_OPT_FLAG, NULL, "go back to the default", NULL},
-    {"force", 0, RW_OPT_FLAG, NULL, "enter IMPORT although there are schemas", NULL},
+    {"unset", 0, RW_OPT_FLAG, NULL, "revert to the default", NULL},
+    {"force", 0, RW_OPT_FLAG, NULL, "enter IMPORT mode even if schemas exist", NULL},
     {0}};
 
 static const struct rw_example mode_examples[] = {
@@ -104,9 +106,9 @@ const struct rw_command rw_cmd_schema_mode = {
     .operands = "[SUBJECT]",
     .operands_max = 1,
     .summary = "show or set a mode of the registry",
-    .text = "Without a subject it is about the default. READWRITE takes changes and READONLY does "
-            "not. READONLY_OVERRIDE as the default overrules the modes of subjects. In IMPORT the "
-            "caller gives ids and versions.",
+    .text = "Without a subject, the command applies to the global default. READWRITE accepts "
+            "changes, and READONLY rejects them. A global mode of READONLY_OVERRIDE overrides the "
+            "modes of all subjects. In IMPORT mode, the caller supplies ids and versions.",
     .options = mode_options,
     .examples = mode_examples,
     .run_with_client = mode,

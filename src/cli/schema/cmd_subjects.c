@@ -66,7 +66,7 @@ static int print_rows(struct rw_cli_client *client, struct rw_str list, const ch
     else if (n == 0 && subject)
         status =
             rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "rollway schema list --all shows what there is",
-                        "there is no subject %s that you may see", subject);
+                        "there is no subject %s, or you are not authorized to see it", subject);
     else if (rw_cli_json(cli))
         rw_buf_printf(rw_cli_out(cli), "[%s]\n", rw_buf_cstr(&json));
     else if (n == 0)
@@ -92,19 +92,19 @@ static int list(struct rw_cli *cli, struct rw_cli_client *client, struct rw_aren
 }
 
 static const struct rw_option list_options[] = {
-    {"all", 'a', RW_OPT_FLAG, NULL, "every version, also the deleted ones", NULL}, {0}};
+    {"all", 'a', RW_OPT_FLAG, NULL, "list every version, including soft-deleted ones", NULL}, {0}};
 
 static const struct rw_example list_examples[] = {
     {"rollway schema list", "the latest version of each subject"},
-    {"rollway schema list orders-value", "the versions of one"},
+    {"rollway schema list orders-value", "the versions of one subject"},
     {0}};
 
 const struct rw_command rw_cmd_schema_list = {
     .name = "schema list",
     .operands = "[SUBJECT]",
     .operands_max = 1,
-    .summary = "list subjects, or the versions of one",
-    .text = "Subjects whose topic you may not describe are left out.",
+    .summary = "list subjects, or the versions of a subject",
+    .text = "A subject is listed only if you have the Describe permission on its topic.",
     .options = list_options,
     .examples = list_examples,
     .run_with_client = list,
@@ -159,7 +159,7 @@ static const struct rw_option show_options[] = {
 
 static const struct rw_example show_examples[] = {
     {"rollway schema show orders-value", "the latest version"},
-    {"rollway schema show --id 7", "the schema that a record names"},
+    {"rollway schema show --id 7", "look up the schema id found in a record"},
     {0}};
 
 const struct rw_command rw_cmd_schema_show = {
@@ -168,8 +168,8 @@ const struct rw_command rw_cmd_schema_show = {
     .operands = "[SUBJECT [VERSION]]",
     .operands_max = 2,
     .summary = "print a schema",
-    .text = "The text goes to standard output as the registry has it. With --json it comes with "
-            "its id, type and references.",
+    .text = "Prints the schema to standard output as the registry stores it. --json adds its id, "
+            "type and references.",
     .options = show_options,
     .examples = show_examples,
     .run_with_client = show,
@@ -206,8 +206,9 @@ static int delete_versions(struct rw_cli *cli, struct rw_cli_client *client, str
 }
 
 static const struct rw_option delete_options[] = {
-    {"permanent", 0, RW_OPT_FLAG, NULL, "erase what was deleted before", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"permanent", 0, RW_OPT_FLAG, NULL, "permanently delete versions that are already soft-deleted",
+     NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {0}};
 
 static const struct rw_example delete_examples[] = {
@@ -219,9 +220,10 @@ const struct rw_command rw_cmd_schema_delete = {
     .operands_min = 1,
     .operands_max = 2,
     .summary = "delete a subject, or one of its versions",
-    .text = "A deleted version is left out of lists and checks, but its records still decode. The "
-            "same command with --permanent then erases it, and its id goes with the last version "
-            "that has it.",
+    .text = "By default, this is a soft delete: the version is excluded from lists and "
+            "compatibility checks, but its records can still be decoded. Run the command again "
+            "with --permanent to delete the version permanently. A schema id is removed with the "
+            "last version that uses it.",
     .options = delete_options,
     .examples = delete_examples,
     .run_with_client = delete_versions,

@@ -18,7 +18,7 @@ static int check_group(struct rw_cli_client *client, struct rw_arena *arena)
     if (described.n_members == 0)
         return RW_EXIT_OK;
     return rw_cli_fail(client->cli, RW_EXIT_FAILED,
-                       "stop every instance of it first: two writers would give an id twice",
+                       "stop every instance of it first: two writers would assign duplicate ids",
                        "another registry is running: the group %s has a member at %.*s", name,
                        described.members->host.n, described.members->host.p);
 }
@@ -38,7 +38,8 @@ static int take_over(struct rw_cli *cli, struct rw_cli_client *client, struct rw
     struct rw_registry_reply reply;
     int rc = rw_cluster_get_topic(client->cluster, RW_SCHEMAS_TOPIC, false, &topic, &client->err);
     if (rc == RW_E_NOT_FOUND)
-        return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "the first schema that is registered creates it",
+        return rw_cli_fail(cli, RW_EXIT_NOT_FOUND,
+                           "the topic is created when the first schema is registered",
                            "there is no topic " RW_SCHEMAS_TOPIC " to take over");
     int status = rc ? rw_cli_client_fail(client, rc) : check_group(client, arena);
     if (status || (status = mark_topic(client, arena)))
@@ -64,12 +65,14 @@ static const struct rw_example examples[] = {
 const struct rw_command rw_cmd_schema_take_over = {
     .name = "schema take-over",
     .summary = "become the writer of another registry's topic",
-    .text = "Rollway only reads a topic " RW_SCHEMAS_TOPIC " that it has not created, so that the "
-            "registry that writes it goes on working. This command sets " RW_SCHEMAS_MARK "=true "
-            "and cleanup.policy=compact on it. From then on Rollway takes changes, and no client "
-            "can write to the topic. Ids and versions go on where they were.\n\n"
-            "It refuses while the other registry's group has members. To go back, delete the "
-            "setting " RW_SCHEMAS_MARK " of the topic.",
+    .text =
+        "Rollway does not write to a topic " RW_SCHEMAS_TOPIC
+        " that another registry created, so that registry continues to work. This command "
+        "sets " RW_SCHEMAS_MARK
+        "=true and cleanup.policy=compact on the topic. Rollway then accepts schema changes, and "
+        "no client can write to the topic. Ids and versions continue from their current values.\n\n"
+        "The command fails while the other registry's group has members. To undo the takeover, "
+        "delete the setting " RW_SCHEMAS_MARK " from the topic.",
     .options = options,
     .examples = examples,
     .run_with_client = take_over,

@@ -38,9 +38,9 @@ int rw_cli_decoder_new(struct rw_cli *cli, bool is_for_json, struct rw_cli_decod
     const bool both = !which || !*which;
     const bool key = both || strcmp(which, "key") == 0, value = both || strcmp(which, "value") == 0;
     if (!key && !value)
-        return rw_cli_usage(cli, "--decode stands alone, or is --decode=key or --decode=value");
+        return rw_cli_usage(cli, "use --decode, --decode=key or --decode=value");
     if (rw_cli_has(cli, "meta-only"))
-        return rw_cli_usage(cli, "--meta-only prints nothing that --decode could decode");
+        return rw_cli_usage(cli, "--meta-only cannot be combined with --decode");
     struct rw_cli_decoder *d = *ret_decoder = rw_zalloc(sizeof(*d));
     if (!d)
         return rw_cli_out_of_memory(cli);

@@ -95,7 +95,7 @@ static int encode_part(struct rw_part_encoder *p, const char *name,
     rw_framed_add_prefix(&p->bytes, p->id);
     int rc = add_data(p, told, (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n}, &err);
     if (rc)
-        return rw_err_set(ret_err, rc, "the %s does not fit its schema: %s", name, err.text);
+        return rw_err_set(ret_err, rc, "the %s does not match its schema: %s", name, err.text);
     if (p->bytes.failed)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     *bytes = rw_slice(p->bytes.p, p->bytes.n);

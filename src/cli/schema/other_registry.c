@@ -142,11 +142,11 @@ static int get(struct other *o, const char *route, struct rw_str subject, const 
         return RW_EXIT_INTERRUPTED;
     if (!rc)
         return RW_EXIT_OK;
-    return rw_cli_fail(o->cli, rw_cli_exit_of(rc),
-                       o->tls && rc == RW_E_AUTH ? "--source-ca names the authority to trust"
-                                                 : NULL,
-                       "nothing was imported: no answer from %s:%u: %s", o->call.host, o->call.port,
-                       err.code ? err.text : rw_code_text(rc));
+    return rw_cli_fail(
+        o->cli, rw_cli_exit_of(rc),
+        o->tls && rc == RW_E_AUTH ? "specify the CA certificate to trust with --source-ca" : NULL,
+        "nothing was imported: no response from %s:%u: %s", o->call.host, o->call.port,
+        err.code ? err.text : rw_code_text(rc));
 }
 
 static bool was_denied(const struct other *o)
@@ -162,7 +162,7 @@ static int refuse_answer(struct other *o, const char *why)
                            ? "set ROLLWAY_SOURCE_LOGIN to USER:PASSWORD, or set "
                              "ROLLWAY_SOURCE_TOKEN"
                            : "check the URL; if the registry has just changed, run it again",
-                       "nothing was imported: %s:%u answers GET %s with the status %d%s%s",
+                       "nothing was imported: %s:%u responded to GET %s with status %d%s%s",
                        o->call.host, o->call.port, rw_buf_cstr(&o->path), status,
                        status == 200 ? ", but " : "", status == 200 ? why : "");
 }
@@ -206,7 +206,7 @@ static int get_list(struct other *o, struct rw_str subject, bool with_deleted, s
             return status;
         const int64_t n = o->call.answer.status == 200 ? add_page(o->body, list) : -1;
         if (n < 0 || list->failed)
-            return n < 0 ? refuse_answer(o, "it is no registry's list")
+            return n < 0 ? refuse_answer(o, "the response is not a schema registry list")
                          : rw_cli_out_of_memory(o->cli);
         const uint8_t *end = n ? memchr(list->p + before, '\n', list->n - before) : NULL;
         if (!end || (before && memcmp(list->p, list->p + before,
@@ -216,7 +216,7 @@ static int get_list(struct other *o, struct rw_str subject, bool with_deleted, s
         }
         count += n;
     }
-    return refuse_answer(o, "its list does not end");
+    return refuse_answer(o, "the paginated list does not end");
 }
 
 /* ---- subjects ---- */
@@ -274,11 +274,11 @@ static bool has_item(const struct rw_buf *list, struct rw_str item)
 static int read_version(struct other *o, struct rw_str subject, struct rw_str number, bool is_live)
 {
     const size_t before = o->into->n_versions;
-    struct rw_err err = {.text = "it is not that version"};
+    struct rw_err err = {.text = "the response is not the requested version"};
     int32_t wanted = 0;
     char rest[80];
     if (!rw_member_int(number, &wanted))
-        return refuse_answer(o, "a version is no number");
+        return refuse_answer(o, "a version is not a number");
     (void)snprintf(rest, sizeof(rest), "/versions/%d%s", wanted, is_live ? "" : "?deleted=true");
     const int status = get(o, "subjects", subject, rest);
     if (status)
@@ -323,8 +323,8 @@ static int read_highest_id(struct other *o)
          !rw_member_int(told.text, &highest)) &&
         !rw_cli_has(o->cli, "highest-id"))
         rw_cli_note(o->cli,
-                    "the source does not tell its highest id; if it has erased schemas above %d, "
-                    "give --highest-id",
+                    "the source does not report its highest id; if it has permanently deleted "
+                    "schemas above %d, give --highest-id",
                     o->into->highest_id);
     o->into->highest_id = highest > o->into->highest_id ? highest : o->into->highest_id;
     return status;
@@ -340,7 +340,7 @@ static int read_subjects(struct other *o)
     for (struct rw_json_scan s = items_of(&subjects); !status && rw_json_next(&s, &v) == RW_OK;) {
         struct rw_str name;
         rw_arena_reset(&arena);
-        status = rw_member_text(&v, &arena, &name) ? refuse_answer(o, "a subject is no string")
+        status = rw_member_text(&v, &arena, &name) ? refuse_answer(o, "a subject is not a string")
                                                    : read_subject(o, name);
     }
     rw_arena_deinit(&arena);
@@ -357,7 +357,7 @@ static int read_all(struct other *o)
     if (o->call.answer.status == 200 && rw_text_begins(o->body, RW_SCHEMA_SET_BEGINNING))
         return rw_schema_set_read(o->into, o->body, &err) ? refuse_answer(o, err.text) : RW_EXIT_OK;
     if (o->call.answer.status == 403)
-        rw_cli_note(o->cli, "only the subjects that this login may see are imported");
+        rw_cli_note(o->cli, "only the subjects visible with these credentials are imported");
     return read_subjects(o);
 }
 

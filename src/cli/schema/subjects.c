@@ -31,7 +31,7 @@ int rw_cli_check_version(struct rw_cli *cli, const char *version)
     int32_t number = 0;
     if (strcmp(version, "latest") == 0 || (rw_member_int(rw_str(version), &number) && number > 0))
         return RW_EXIT_OK;
-    return rw_cli_usage(cli, "a version is a number from 1, or latest, not \"%s\"", version);
+    return rw_cli_usage(cli, "a version must be a positive number or latest, not \"%s\"", version);
 }
 
 int rw_cli_get_version(struct rw_cli_client *client, const char *subject, const char *version,
@@ -48,7 +48,7 @@ int rw_cli_get_version(struct rw_cli_client *client, const char *subject, const 
 
 int rw_cli_registry_garbled(struct rw_cli_client *client)
 {
-    return rw_cli_fail(client->cli, RW_EXIT_FAILED, NULL, "the registry's answer cannot be read");
+    return rw_cli_fail(client->cli, RW_EXIT_FAILED, NULL, "the registry's response cannot be read");
 }
 
 bool rw_cli_print_reply(struct rw_cli *cli, const struct rw_registry_reply *reply)

@@ -139,7 +139,7 @@ static void advise(struct command *c, bool has_matches)
 {
     const char *advice = rw_query_advice_beside(c->query, has_matches);
     if (advice)
-        rw_cli_note(c->cli, "if another system's query was meant: %s", advice);
+        rw_cli_note(c->cli, "if you meant another system's query syntax: %s", advice);
 }
 
 /* Once: a search that follows would say it for every transaction. */
@@ -172,14 +172,14 @@ static int show_end(struct command *c, struct rw_err *err)
         rw_cli_note(c->cli, "nothing was searched: %s",
                     rw_cli_has(c->cli, "topic")
                         ? "the topic is empty, or has rollway.search=off"
-                        : "no topic fits, or looks like logs; name one with -t");
+                        : "no topic matches or appears to contain logs; specify one with -t");
     else if (c->is_capped && rw_search_number(p, "matches") == TERMINAL_LINES)
         rw_cli_note(c->cli, "stopped after %d lines; -n 0 prints all", TERMINAL_LINES);
     else if (rw_cli_stdout_is_terminal(c->cli) && rw_search_number(p, "matches") == 0)
         rw_cli_note(c->cli, "no line matches%s",
                     names_topic(c->query->filter) || rw_cli_has(c->cli, "topic")
                         ? ""
-                        : " in the topics that look like logs; name others with -t");
+                        : " in the topics that appear to contain logs; specify others with -t");
     advise(c, rw_search_number(p, "matches") != 0);
     return rc;
 }
@@ -254,8 +254,9 @@ static int report_refusal(struct command *c)
                           : status == 503 || status == 504 ? RW_EXIT_UNREACHABLE
                                                            : RW_EXIT_FAILED;
     return rw_cli_fail(c->cli, exit_code,
-                       status == 401 ? "set ROLLWAY_HTTP_TOKEN, or log in by --command-config"
-                                     : NULL,
+                       status == 401
+                           ? "set ROLLWAY_HTTP_TOKEN, or provide credentials with --command-config"
+                           : NULL,
                        "%.*s (HTTP %d)", why.n < 500 ? why.n : 500, why.p, status);
 }
 
@@ -276,7 +277,8 @@ static int ask_broker(struct command *c)
     r->call.consume = rw_cli_has(c->cli, "csv") ? consume_csv : consume_messages;
     while (should_reconnect(c, rc = rw_search_request_send(r, &err))) {
         if (!c->is_reconnecting)
-            rw_cli_note(c->cli, "lost the broker; going on from here when it is back");
+            rw_cli_note(c->cli,
+                        "lost the connection to the broker; the search resumes when it is back");
         c->is_reconnecting = true;
         c->held.n = 0;
         r->call.form.n = form_n;
@@ -287,12 +289,11 @@ static int ask_broker(struct command *c)
     if (rw_cli_interrupted() || rw_cli_stdout_failed(c->cli))
         return rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : RW_EXIT_FAILED;
     if (rc)
-        return rw_cli_fail(
-            c->cli, rw_cli_exit_of(rc),
-            r->call.answer.status
-                ? NULL
-                : "searches go to the broker's HTTP port (rollway.http.listen): name it with --url",
-            "%s", err.text);
+        return rw_cli_fail(c->cli, rw_cli_exit_of(rc),
+                           r->call.answer.status ? NULL
+                                                 : "searches go to the broker's HTTP port "
+                                                   "(rollway.http.listen): specify it with --url",
+                           "%s", err.text);
     if (!strstr(r->call.answer.warning, RW_TYPED_WARNING)) /* add_time() has said that */
         warn_if_partial(c, rw_str(r->call.answer.warning));
     if (r->call.consume == consume_csv && r->call.answer.has_advice)
@@ -305,9 +306,9 @@ static int run_search(struct rw_cli *cli)
     struct command c = {.cli = cli, .follows = rw_cli_has(cli, "follow")};
     const bool is_csv = rw_cli_has(cli, "csv"), explains = rw_cli_has(cli, "explain");
     if (is_csv && (c.follows || explains || rw_cli_json(cli)))
-        return rw_cli_usage(cli, "--csv does not go with --follow, --explain or --json");
+        return rw_cli_usage(cli, "--csv cannot be combined with --follow, --explain or --json");
     if (c.follows && explains)
-        return rw_cli_usage(cli, "--explain does not go with --follow");
+        return rw_cli_usage(cli, "--explain cannot be combined with --follow");
     rw_progress_start(&c.progress, cli, "records", 0);
     int exit_code = rw_search_request_aim(&c.request, cli);
     if (!exit_code)
@@ -333,19 +334,19 @@ static int run_search(struct rw_cli *cli)
 static const struct rw_option options[] = {
     {"topic", 't', RW_OPT_LIST, "TOPIC", "search this topic (default: all that hold logs)",
      "topic"},
-    {"since", 's', RW_OPT_STRING, "TIME", "from this time on: 15m, 2026-01-31T10:00Z", NULL},
+    {"since", 's', RW_OPT_STRING, "TIME", "start time: 15m, 2026-01-31T10:00Z", NULL},
     {"until", 'u', RW_OPT_STRING, "TIME", "only before this time", NULL},
     {"num", 'n', RW_OPT_INT, "N", "at most N lines; 0: all (default: 100 on a terminal)", NULL},
     {"oldest-first", 'r', RW_OPT_FLAG, NULL, "begin with the oldest line, not the newest", NULL},
-    {"follow", 'f', RW_OPT_FLAG, NULL, "the last 10 (or -n) matches, then new ones as they come",
+    {"follow", 'f', RW_OPT_FLAG, NULL, "print the last 10 (or -n) matches, then follow new ones",
      NULL},
     {"count", 'c', RW_OPT_FLAG, NULL, "print only how many lines match", NULL},
     {"context", 'C', RW_OPT_INT, "N", "also N lines written before and after each match", NULL},
     {"before", 'B', RW_OPT_INT, "N", "also N lines written before each match", NULL},
     {"after", 'A', RW_OPT_INT, "N", "also N lines written after each match", NULL},
-    {"long", 'l', RW_OPT_FLAG, NULL, "with time, level and offset, as on a terminal", NULL},
+    {"long", 'l', RW_OPT_FLAG, NULL, "include time, level and offset, as on a terminal", NULL},
     {"csv", 0, RW_OPT_FLAG, NULL, "print CSV for a spreadsheet", NULL},
-    {"explain", 0, RW_OPT_FLAG, NULL, "tell on standard error what was read and skipped", NULL},
+    {"explain", 0, RW_OPT_FLAG, NULL, "report on standard error what was read and skipped", NULL},
     {"no-index", 0, RW_OPT_FLAG, NULL, "scan every record", NULL},
     {"no-cache", 0, RW_OPT_FLAG, NULL, "use no cached results", NULL},
     {"url", 0, RW_OPT_STRING, "URL",
@@ -366,11 +367,10 @@ const struct rw_command rw_cmd_search = {
     .operands_max = -1,
     .summary = "find and count log lines",
     .text =
-        "A query is filters, all of which must match, and then pipes:\n"
-        "\n"
-        "    word  \"a phrase\"  prefix*  *part*     in any letter case\n"
+        "A query consists of filters, which must all match, followed by optional pipes:\n\n"
+        "    word  \"a phrase\"  prefix*  *part*     case-insensitive\n"
         "    ~\"regular (expression)\"               PCRE2\n"
-        "    user:bob  user:=Bob  user:*           has the word, equals, is there\n"
+        "    user:bob  user:=Bob  user:*           has the word, equals, exists\n"
         "    status:>=500  took:>1.5s              numbers, durations, sizes\n"
         "    level:>=warn                          trace debug info warn error ...\n"
         "    _time:15m  _time:[2026-01-31, now)    times without a zone are UTC\n"
@@ -379,15 +379,13 @@ const struct rw_command rw_cmd_search = {
         "    | stats by (path) avg(took), quantile(0.99, took) as slow\n"
         "    | sort by took desc | limit 10 | fields _time, path\n"
         "    | extract \"took <ms> ms\" | filter ms:>100\n"
-        "    | context entry                       with the rest of a stack trace\n"
-        "\n"
-        "Fields come from headers, JSON, logfmt, syslog and access logs. "
-        "Write -- before a query that begins with a dash.\n"
-        "\n"
-        "The broker must allow searches (rollway.http.search), as rollway dev does. If it has a "
-        "token, set $ROLLWAY_HTTP_TOKEN; for a broker on localhost, $ROLLWAY_LOCAL_TOKEN_FILE "
-        "may name a file that has it. With --follow, a restart of the broker neither loses "
-        "nor repeats a line. Finding nothing is a success.",
+        "    | context entry                       with the rest of a stack trace\n\n"
+        "Fields come from headers, JSON, logfmt, syslog and access logs. Write -- before a query "
+        "that begins with a dash.\n\n"
+        "The broker must allow searches (rollway.http.search), as rollway dev does. If it requires "
+        "a token, set $ROLLWAY_HTTP_TOKEN; for a broker on localhost, $ROLLWAY_LOCAL_TOKEN_FILE "
+        "may point to a file that contains the token. With --follow, a restart of the broker "
+        "neither loses nor duplicates a line. The exit status is 0 even if nothing matches.",
     .options = options,
     .examples = examples,
     .run = run_search,

@@ -111,7 +111,7 @@ int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
     rw_stream_close(stream);
     if (rc && !ret_err->code)
         rw_err_set(ret_err, rc, "%s from %s:%u: %s",
-                   c->answer.status ? "incomplete answer" : "no HTTP answer", c->host, c->port,
+                   c->answer.status ? "incomplete response" : "no HTTP response", c->host, c->port,
                    rw_code_text(rc));
     return rc;
 }

@@ -61,7 +61,7 @@ static void values(void **state)
     CHECK("", "topic", "topic", "list", "");
     CHECK("", "file", "dump", "");
     CHECK("--codec\tcodec\n--color\tcolour the output: auto, always, never (default auto)\n"
-          "--command-config\tKafka client properties: TLS, login (default "
+          "--command-config\tKafka client properties for TLS and authentication (default "
           "$ROLLWAY_COMMAND_CONFIG)\n"
           "--connect-timeout\tgive up connecting after this time (default 5s)\n",
           NULL, "topic", "create", "--co");

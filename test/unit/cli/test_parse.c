@@ -178,15 +178,15 @@ static void mistakes(void **state)
     PARSE("topic", "create", "--partition", "3", "a");
     wrong("unknown option --partition", "did you mean --partitions?");
     PARSE("topic", "create", "-p", "x", "a");
-    wrong("--partitions wants a whole number, not \"x\"", "rollway topic create -h shows how");
+    wrong("--partitions needs a whole number, not \"x\"", "rollway topic create -h shows how");
     PARSE("topic", "create", "-p");
     wrong("-p needs a value: N", "rollway topic create -h shows how");
     PARSE("topic", "create", "--dry=1", "a");
     wrong("--dry takes no value", "rollway topic create -h shows how");
     PARSE("topic", "create", "-w", "1x", "a");
-    wrong("--wait wants a time span, not \"1x\"", "for example 500ms, 30s, 5m, 12h, 7d");
+    wrong("--wait needs a duration, not \"1x\"", "for example 500ms, 30s, 5m, 12h, 7d");
     PARSE("topic", "create", "--size", "1q", "a");
-    wrong("--size wants a size, not \"1q\"", "for example 512, 64KiB, 1GiB");
+    wrong("--size needs a size, not \"1q\"", "for example 512, 64KiB, 1GiB");
     PARSE("topic", "create");
     wrong("TOPIC is missing", "rollway topic create -h shows how");
     PARSE("copy", "a");
@@ -198,7 +198,7 @@ static void mistakes(void **state)
     PARSE("verify", "--brokers", "a");
     wrong("unknown option --brokers", "rollway verify -h shows how");
     PARSE("topic", "list", "--json", "--plain");
-    wrong("--json and --plain exclude each other", "rollway topic list -h shows how");
+    wrong("--json and --plain are mutually exclusive", "rollway topic list -h shows how");
 }
 
 static void no_memory(void **state)
