@@ -66,6 +66,15 @@ setup() {
     done <names
 }
 
+@test "optional operands have one pair of brackets, in help and in man pages" {
+    "$R" txn producers -h | grep -qxF 'Usage: rollway txn producers [OPTIONS] [TOPIC...]'
+    "$R" dlq list -h | grep -qxF 'Usage: rollway dlq list [OPTIONS] [TOPIC...]'
+    "$R" produce -h | grep -qxF 'Usage: rollway produce [OPTIONS] TOPIC [FILE...]'
+    for page in $("$R" __man); do "$R" __man "$page"; done | sed 's/\\//g' >pages
+    grep -qF '*rollway txn producers* [OPTIONS] [TOPIC...]' pages
+    [ "$(grep -cF '[OPTIONS] [[' pages)" -eq 0 ]
+}
+
 @test "usage errors are exit code 2, with a sentence and a hint on standard error" {
     check() { # WORDS HINT ARGS...
         local words=$1 hint=$2 status=0

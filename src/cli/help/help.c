@@ -54,12 +54,18 @@ void rw_help_option_label(struct rw_buf *out, const struct rw_option *o)
         rw_buf_printf(out, o->kind == RW_OPT_OPTIONAL ? "[=%s]" : " %s", o->value_name);
 }
 
+void rw_help_operands(struct rw_buf *out, const struct rw_command *c)
+{
+    if (!c->operands)
+        return;
+    const bool needs_brackets = c->operands_min == 0 && c->operands[0] != '[';
+    rw_buf_printf(out, needs_brackets ? " [%s]" : " %s", c->operands);
+}
+
 void rw_help_synopsis(struct rw_buf *out, const struct rw_command *c)
 {
     rw_buf_printf(out, "rollway %s [OPTIONS]", c->name);
-    if (!c->operands)
-        return;
-    rw_buf_printf(out, c->operands_min ? " %s" : " [%s]", c->operands);
+    rw_help_operands(out, c);
 }
 
 /* Wrapped at blanks; the first line continues at column `column`, the others begin at `indent`. */

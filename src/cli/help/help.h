@@ -18,6 +18,8 @@ void rw_help_command(struct rw_buf *out, const struct rw_command *c, bool long_f
 
 /* "-p, --partitions N" */
 void rw_help_option_label(struct rw_buf *out, const struct rw_option *o);
+/* " TOPIC...", in one pair of brackets if they are optional; nothing if there are none. */
+void rw_help_operands(struct rw_buf *out, const struct rw_command *c);
 /* "rollway topic create [OPTIONS] TOPIC..." */
 void rw_help_synopsis(struct rw_buf *out, const struct rw_command *c);
 

@@ -31,15 +31,13 @@ static bool on_page(const struct rw_command_row *row, const char *page, size_t n
 
 static void synopsis(struct rw_buf *out, const struct rw_command_row *row)
 {
-    const struct rw_command *c = row->command;
+    struct rw_buf operands = {0};
+    rw_help_operands(&operands, row->command);
     rw_buf_add_str(out, "*rollway ");
     rw_man_escape(out, rw_command_row_name(row));
     rw_buf_add_str(out, "* \\[OPTIONS\\]");
-    if (c->operands) {
-        rw_buf_add_str(out, c->operands_min ? " " : " \\[");
-        rw_man_escape(out, c->operands);
-        rw_buf_add_str(out, c->operands_min ? "" : "\\]");
-    }
+    rw_man_escape(out, rw_buf_cstr(&operands));
+    rw_buf_deinit(&operands);
 }
 
 static void options(struct rw_buf *out, const struct rw_option *o)
