@@ -128,7 +128,7 @@ static void no_record(void **state)
          "\"valeu\" is not a record field: did you mean \"value\"?"},
         {"{\"key\":\"k\",\"VALUE\":\"x\"}",
          "\"VALUE\" is not a record field: did you mean \"value\"?"},
-        {"{\"value_size\":3}", "but \"value_size\""},
+        {"{\"value_size\":3}", "found \"value_size\""},
         {"{\"kye\":\"k\",\"value\":\"x\"}", "\"kye\" is not a record field: did you mean \"key\"?"},
         {"{\"a\":1,\"header\":[],\"value\":\"x\"}", "did you mean \"headers\"?"},
         {"{\"payload\":null,\"payload_error\":\"no schema\"}", "could not decode"},
