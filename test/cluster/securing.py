@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""An open cluster is secured under load by the blocks of docs/operations/securing.md, and a secured
+"""An open cluster is secured under load by the blocks of docs/operations/security.md, and a secured
 one gets new certificates."""
 
 import functools
@@ -18,7 +18,8 @@ from kit.health import is_healthy, is_reported
 from kit.logins import connect, scram
 from kit.transactions import Transactor
 
-MANUAL = text_of(apache.TOP + "/docs/operations/securing.md")
+MANUAL = text_of(apache.TOP + "/docs/operations/security.md")
+MANUAL = MANUAL.partition("\n## Securing a running cluster\n")[2].partition("\n## ")[0]
 OPEN, MOVE, MOVE_GROWN, CLOSE = re.findall(r"(?s)```properties\n(.*?)```", MANUAL)
 _, CERTIFICATES, USERS = re.findall(r"(?s)```sh\n(.*?)```", MANUAL)
 BEFORE = text_of(apache.TOP + "/docs/operations/cluster.md").partition("by hand\n")[2]
