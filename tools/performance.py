@@ -66,6 +66,40 @@ FIGURES = {
 }
 
 
+# The names of cases are keys of bench/results. The pages show these parts of them in other words.
+LABELS = {
+    "cost": "CPU efficiency",
+    "SIGKILL, it also leads the quorum": "SIGKILL of leader and controller",
+    "a leader falls silent": "unresponsive leader",
+    "silent, it also leads the quorum": "unresponsive leader and controller",
+    "pause of librdkafka": "median, librdkafka",
+    "pause of Java's client": "median, Java",
+    "the worst of librdkafka": "worst, librdkafka",
+    "the worst of Java's client": "worst, Java",
+    "three empty nodes to an acknowledgement": "cluster bootstrap to first acknowledgement",
+    "a replica is filled (R 10 ms, S 5 ms)": "an empty replica catches up (R 10 ms, S 5 ms)",
+    "a write meanwhile": "a write during that catch-up",
+    "memory meanwhile": "memory during compaction",
+    "a producer's p99 meanwhile": "producer p99, median window",
+    "its p99 in the worst quarter of a second": "producer p99, worst window",
+    "taking in and indexing": "ingestion and indexing",
+    "one without a word": "a regular expression without a literal",
+    "one without a word, zstd": "a regular expression without a literal, zstd",
+    "more memory while it packs, reads and searches": "extra memory to pack, read and search",
+    "more memory while the store hangs": "extra memory while the store hangs",
+    "a producer's p99 beside the packers of 2 cores": "producer p99 during packing, 2 cores",
+    "a producer's p99 beside the packers of 32 cores":
+        "producer p99 during packing, 32 assumed cores",
+    "a first backup into a folder": "a first backup into a directory",
+    "1 x 100 B, gathered": "1 x 100 B, buffered",
+}
+
+
+def label_of(text: str) -> str:
+    parts = (LABELS.get(part, part) for part in text.split(": "))
+    return ": ".join(parts).replace("processor", "CPU")
+
+
 def row_of(case: str, figure: str, ours: float, peer: str, theirs: float) -> Row:
     name, _, unit = figure.rpartition("_")
     unit, detail = FIGURES.get(figure, (unit, name))
@@ -234,7 +268,7 @@ def markdown(head: list[str], lines: list[list[str]], commits: list[str] | None 
     if commits and len(set(commits)) > 1:
         head, lines = [*head, "commit"], [[*line, c] for line, c in zip(lines, commits)]
     rule = ["---" if title in ("", "ahead", "goal", "commit") else "--:" for title in head]
-    return "".join(f"| {' | '.join(line)} |\n" for line in (head, rule, *lines))
+    return "".join(f"| {' | '.join(map(label_of, line))} |\n" for line in (head, rule, *lines))
 
 
 def commits_of(name: str, rows: list[Row]) -> list[str]:
@@ -269,7 +303,7 @@ def chart(rows: list[Row]) -> str:
         colour, gap, anchor = ("#4585db", 6, "start") if log >= 0 else ("#d9822b", -6, "end")
         colour = "#768390" if row.is_level() else colour
         label = "level" if row.is_level() else f"{10 ** abs(log):.1f}×"
-        svg += (f'<text y="{y + 12}">{escape(row.case)}</text>'
+        svg += (f'<text y="{y + 12}">{escape(label_of(row.case))}</text>'
                 f'<path d="M{zero:.0f} {y}H{end:.0f}v15H{zero:.0f}z" fill="{colour}"/>'
                 f'<text x="{end + gap:.0f}" y="{y + 12}" text-anchor="{anchor}">'
                 f'{label}</text>\n')
@@ -282,16 +316,24 @@ def remarks(results: list[Result]) -> str:
 
 
 def goals(name: str) -> str:
+    """Leaves out the figures that the manual shows."""
+    published = {(row.case, row.ours) for row in measurement(name)[1]} if name in READERS else set()
     results = [r for r in results_of(name) if "met" in r]
     rows = [row_with_rounds(r, r["beside"], r["theirs"]) for r in results]
     lines = []
     for r, row in zip(results, rows):
         low, high = r.get("range", (0, 0))
         goal = r["goal"].replace(">=", "≥ ").replace("<=", "≤ ")
-        lines.append([*cells(row, True), f"{r['ratio']:.3g}",
+        case, ours, theirs = cells(row, True)
+        if name in ("zones", "sickness") or row.peer == "Kafka":
+            theirs = row.peer
+        ours = "see Performance" if (row.case, row.ours) in published else ours
+        lines.append([case, ours, theirs, f"{r['ratio']:.3g}",
                       f"{low:.2f} to {high:.2f}" if low < high else "",
                       goal if r["met"] else f"**{goal}: missed**"])
-    head = ["", "Rollway", "beside", "ratio", "in the rounds", "goal"]
+    if name in ("zones", "sickness"):
+        return markdown(["", "baseline", "goal"], [[line[0], line[2], line[-1]] for line in lines])
+    head = ["", "Rollway", "baseline", "ratio", "range of rounds", "goal"]
     return f"{markdown(head, lines, commits_of(name, rows))}\n{origin(name, '')}"
 
 
@@ -303,7 +345,7 @@ def own_rows(name: str) -> list[Row]:
 def zones() -> str:
     rows = own_rows("zones")
     lines = [cells(row, True) for row in rows]
-    text = markdown(["", "Rollway", "the limit"], lines, commits_of("zones", rows))
+    text = markdown(["", "Rollway", "limit"], lines, commits_of("zones", rows))
     return f"{text}\n{origin('zones')}"
 
 
@@ -316,7 +358,7 @@ def sickness() -> str:
 
 
 def amounts(name: str, beside: str) -> str:
-    """Of a measurement whose cases end with their unit. Goals are shown only beside "goal"."""
+    """Of a measurement whose cases end with their unit. With "goal", only the goals are shown."""
     lines = []
     for r in results_of(name)[1:]:
         case, _, unit = r["case"].rpartition(", ")
@@ -325,10 +367,12 @@ def amounts(name: str, beside: str) -> str:
             theirs = ", ".join(f"{amount(r[key], unit)} ({key})" for key in others)
             lines.append([case, amount(r["rollway"], unit), theirs])
         elif "goal" in r:
-            lines.append([case, amount(r["rollway"], unit), amount(r["goal"], unit)])
+            lines.append([case, amount(r["goal"], unit)])
+    if beside == "goal":
+        return markdown(["", "goal"], lines)
     columns = 3 if any(line[2] for line in lines) else 2
     text = markdown(["", "Rollway", beside][:columns], [line[:columns] for line in lines])
-    return f"{text}\n{origin(name, '') if beside == 'goal' else origin(name)}"
+    return f"{text}\n{origin(name)}"
 
 
 def memory() -> str:
@@ -337,10 +381,10 @@ def memory() -> str:
     text = "| budget | 128 MiB | 512 MiB |\n|---|--:|--:|\n"
     peaks = (f"{found[f'{mib} MiB: peak resident memory, MiB']:.0f} MiB" for mib in (128, 512))
     text += f"| peak resident memory | {' | '.join(peaks)} |\n"
-    for end in "answered", "refused", "timed out":
+    for end, shown in ("answered", "completed"), ("refused", "rejected"), ("timed out",) * 2:
         panels = [case for case in cases if case.startswith("panels") and end in case]
         counts = (sum(found.get(f"{mib} MiB: {case}", 0) for case in panels) for mib in (128, 512))
-        text += f"| panels {end} | {' | '.join(map(str, counts))} |\n"
+        text += f"| dashboard queries {shown} | {' | '.join(map(str, counts))} |\n"
     return f"{text}\n{origin('memory')}"
 
 
@@ -355,7 +399,7 @@ def widths() -> str:
     results = results_of("widths")[1:]
     lines = [[r["case"], f"{r['width']:.1f}", amount(r["per_cpu_s"], r["unit"]),
               amount(r["per_cpu_s"] * r["width"], r["unit"] + "/s")] for r in results]
-    text = markdown(["", "width", "for a processor second", "computed limit"], lines)
+    text = markdown(["", "width", "per CPU second", "computed limit"], lines)
     return f"{text}\n{origin('widths')}{remarks(results)}"
 
 
@@ -433,7 +477,7 @@ def renewed(block: re.Match[str]) -> str:
         "headlines": headlines, "zones": zones, "sickness": sickness, "memory": memory,
         "widths": widths, "sizing": sizing, "startup": startup}
     for name in "cold", "backup", "mirror":
-        special[name] = partial(amounts, name, "beside")
+        special[name] = partial(amounts, name, "compared with")
         special[f"goals-{name}"] = partial(amounts, name, "goal")
     for name in "cluster", "zones", "sickness", "damage":
         special[f"goals-{name}"] = partial(goals, name)
