@@ -248,11 +248,12 @@ def filled_disk() -> None:
     """, *small_disk("512k"))
 
 
-def output_of_c(code: str) -> str:
+def output_of_c(code: str, library: str = "rollway", standard: str = "c99") -> str:
     paths = [f"-I{TOP}/include", *("-L" + d for d in os.environ["LD_LIBRARY_PATH"].split(":"))]
-    command = ["cc", "-std=c99", "-Wall", "-Werror", *paths, "-xc", "-", "-lrollway"]
+    command = ["cc", "-std=" + standard, "-Wall", "-Werror", *paths, "-xc", "-", "-l" + library]
     subprocess.run(command, input=code, text=True, check=True)
-    return subprocess.check_output(["./a.out"], text=True, timeout=200)
+    env = {**os.environ, "XDG_STATE_HOME": os.getcwd()}  # for the logger's ring files
+    return subprocess.check_output(["./a.out"], env=env, text=True, timeout=200)
 
 
 @scenario("the examples of the guide print what it shows")
@@ -264,6 +265,16 @@ def guide() -> None:
     same(page.count("```"), 4 * len(examples))
     for language, code, shown in examples:
         same(shown, output_of_c(code) if language == "c" else output_of(code))
+
+
+@scenario("the README's Python and C examples run as printed")
+def readme() -> None:
+    page = Path(TOP, "README.md").read_text(encoding="utf-8")
+    python, c = re.findall(r"```(?:python|c)\n(.*?)```", page, re.S)
+    same("0 b'signed up'\n", output_of(python))
+    same("", output_of_c(c, "rollway-logger", "c11"))
+    _, after_time = Path("app.log").read_text(encoding="utf-8").split(" ", 1)
+    same('level=info msg="order accepted" user=7 total=12.5\n', after_time)
 
 
 ROLLWAY = parse("program").program
