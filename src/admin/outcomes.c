@@ -72,7 +72,7 @@ static struct walk walk_answer(const struct rw_admin_request *request, const voi
     walk_lists(&w, api->response, response, none);
     if (!w.all.whole.error && w.all.n < request->n_outcomes) {
         w.all.whole.error = RW_KERR_UNKNOWN_SERVER_ERROR;
-        w.all.whole.why = RW_STR_LIT("the broker's answer leaves out a part of the request");
+        w.all.whole.why = RW_STR_LIT("the broker's response omits part of the request");
     }
     return w;
 }

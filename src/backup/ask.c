@@ -72,7 +72,7 @@ int rw_source_check_settings(struct rw_admin *a,
 {
     const struct rw_str name = result->resource_name;
     return result->error_code
-               ? rw_client_fail(a->err, RW_E_BROKER, "the settings of '%.*s' are not told: %s",
+               ? rw_client_fail(a->err, RW_E_BROKER, "cannot describe the settings of '%.*s': %s",
                                 name.n, name.p, rw_kerr_name(result->error_code))
                : RW_OK;
 }
@@ -118,10 +118,10 @@ int rw_backup_fetch_users(struct rw_admin *a, struct rw_buf *out)
     int rc = rw_admin_ask_settings(a, RW_ANY_NODE, asked, &arena, &keys);
     if (!rc && keys->error_code == RW_KERR_INVALID_REQUEST)
         rc = rw_client_fail(a->err, RW_E_UNSUPPORTED,
-                            "this broker's version keeps the users' keys to itself");
+                            "this broker version cannot export SCRAM credentials");
     else if (!rc && keys->error_code)
         rc = rw_client_fail_kafka(a->err, keys->error_code, NULL, 0,
-                                  "the users' keys, which need Alter on the cluster");
+                                  "the users' SCRAM credentials, which need Alter on the cluster");
     for (int32_t i = 0; !rc && i < keys->n_configs; i++) {
         const struct rw_str line = keys->configs[i].value;
         rw_buf_printf(out, "%.*s\n", line.n > 0 ? line.n : 0, line.p);

@@ -101,7 +101,7 @@ static void complete_batch(struct rw_batch_writer *w, const struct batch *b,
         w->no_markers_until_us = rw_cluster_now(w->cluster) + NO_MARKERS_US;
     if (error == RW_KERR_MESSAGE_TOO_LARGE || (!error && row->base_offset != b->base_offset)) {
         rw_client_fail(&err, RW_E_UNSUPPORTED,
-                       "its leader does not keep the offsets: that needs ClusterAction on the "
+                       "its leader does not preserve the offsets: that needs ClusterAction on the "
                        "cluster, and brokers of this version");
         fail_partition(w, p, &err, false);
     } else if (error) {

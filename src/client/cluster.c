@@ -187,7 +187,7 @@ int rw_cluster_next_address(const char **at, char host[256], uint16_t *ret_port,
         port = strtol(colon + 1, &stop, 10);
     if (host_n == 0 || host_n > 255 || port < 1 || port > 65535 || (colon && stop != end) ||
         memchr(text, '/', n)) {
-        rw_client_fail(err, RW_E_INVAL, "\"%.*s\" is no broker address", (int)n, text);
+        rw_client_fail(err, RW_E_INVAL, "\"%.*s\" is not a broker address", (int)n, text);
         rw_client_hint(err, "write host:port, several separated by commas");
         return RW_E_INVAL;
     }
@@ -212,7 +212,7 @@ static int hint_bootstrap(int rc, struct rw_client_err *err)
 {
     if (err && err->hint[0] == 0 && rc == RW_E_REFUSED)
         rw_client_hint(err, "is a broker running there? `rollway dev` starts one; --brokers or "
-                            "ROLLWAY_BROKERS names another");
+                            "ROLLWAY_BROKERS selects another");
     else if (err && err->hint[0] == 0 && (rc == RW_E_DNS || rc == RW_E_TIMEOUT))
         rw_client_hint(err, "check --brokers (or ROLLWAY_BROKERS), and the network in between");
     return rc;
@@ -262,7 +262,7 @@ static int advertised_wrong(struct rw_cluster *c, const struct rw_node *n, int r
     char address[320], why[sizeof(err->text)];
     const char *words = rc == RW_E_DNS       ? "does not resolve here"
                         : rc == RW_E_REFUSED ? "refuses connections from here"
-                        : rc == RW_E_TIMEOUT ? "does not answer from here"
+                        : rc == RW_E_TIMEOUT ? "does not respond from here"
                                              : NULL;
     snprintf(address, sizeof(address), "%s:%d", n->host, n->port);
     if (!err || !words || !c->bootstrap || strcmp(c->bootstrap->address, address) == 0)
@@ -575,7 +575,7 @@ int rw_cluster_get_topic(struct rw_cluster *c, const char *name, bool auto_creat
             if (missing) {
                 rw_client_fail(err, RW_E_NOT_FOUND, "there is no topic \"%s\"", name);
                 rw_client_hint(
-                    err, "rollway topic list shows the topics, rollway topic create %s makes it",
+                    err, "rollway topic list shows the topics, rollway topic create %s creates it",
                     name);
                 err->kafka = t->error;
             }

@@ -73,12 +73,13 @@ static int lost(struct rw_client_conn *c, int rc, const char *doing, struct rw_c
         return rw_client_fail(err, RW_E_AUTH, "TLS with %s: %s", c->address,
                               c->stream->failure.text);
     if (rc == RW_E_TIMEOUT)
-        return rw_client_fail(err, rc, "%s: no answer from %s in time", doing, c->address);
+        return rw_client_fail(err, rc, "%s: no response from %s in time", doing, c->address);
     if (rc != RW_E_CLOSED)
         return rw_client_fail(err, rc, "%s: %s: %s", doing, c->address, rw_code_text(rc));
     rw_client_fail(err, rc, "%s: %s closed the connection", doing, c->address);
     if (c->next_correlation_id == 2 && !logs_in(c)) /* the first after ApiVersions */
-        rw_client_hint(err, "does it want a login? --command-config FILE has the settings for one");
+        rw_client_hint(
+            err, "does it require authentication? give the credentials with --command-config FILE");
     return rc;
 }
 
@@ -91,7 +92,7 @@ static int send_version(struct rw_client_conn *c, const struct rw_api *api, int1
                                   .correlation_id = c->next_correlation_id,
                                   .client_id = rw_str(c->client_id)};
     if (expect_reply && c->sent_n == RW_CONN_PIPELINE_MAX)
-        return rw_client_fail(err, RW_E_AGAIN, "too many requests under way to %s", c->address);
+        return rw_client_fail(err, RW_E_AGAIN, "too many requests in flight to %s", c->address);
     rw_writer_clear(&c->out);
     rw_frame_begin(&c->out);
     rw_request_header_write(&c->out, api, &h);
@@ -163,7 +164,7 @@ static int not_kafka(struct rw_client_conn *c, struct rw_client_err *err)
 {
     const uint8_t *p = c->in + c->in_at;
     if (memcmp(p, "HTTP", 4) == 0) {
-        rw_client_fail(err, RW_E_CORRUPT, "%s is no broker: it answers as an HTTP server",
+        rw_client_fail(err, RW_E_CORRUPT, "%s is not a broker: it responds as an HTTP server",
                        c->address);
         rw_client_hint(err, "use the port of the broker's Kafka listener, 9092 by default");
     } else if (p[0] == 0x15 && p[1] == 3) {
@@ -171,8 +172,8 @@ static int not_kafka(struct rw_client_conn *c, struct rw_client_err *err)
         rw_client_hint(err, "give --command-config FILE with security.protocol=SSL or SASL_SSL");
     } else {
         rw_client_fail(err, RW_E_CORRUPT,
-                       "%s is no broker: its answer begins with %02x%02x%02x%02x", c->address, p[0],
-                       p[1], p[2], p[3]);
+                       "%s is not a broker: its response begins with %02x%02x%02x%02x", c->address,
+                       p[0], p[1], p[2], p[3]);
         rw_client_hint(err, "is another program listening on that port?");
     }
     return RW_E_CORRUPT;
@@ -251,7 +252,7 @@ int rw_conn_receive(struct rw_client_conn *c, struct rw_arena *arena, int64_t ti
     if (rc == RW_OK && id != sent->correlation_id)
         rc = RW_E_CORRUPT;
     if (rc != RW_OK)
-        return rw_client_fail(err, rc, "%s: the answer of %s does not belong to the request",
+        return rw_client_fail(err, rc, "%s: the response from %s does not match the request",
                               sent->api->name, c->address);
     c->sent_head = (c->sent_head + 1) % RW_CONN_PIPELINE_MAX;
     c->sent_n--;
@@ -267,7 +268,7 @@ int rw_conn_decode(struct rw_client_conn *c, struct rw_conn_reply *reply, void *
         return rw_client_no_memory(err);
     int rc = api->response_read(&reply->body, reply->request.version, m);
     if (rc != RW_OK)
-        return rw_client_fail(err, rc, "%s: the answer of %s can not be read: %s", api->name,
+        return rw_client_fail(err, rc, "%s: the response from %s cannot be parsed: %s", api->name,
                               c->address, rw_code_text(rc));
     *ret_response = m;
     return RW_OK;
@@ -372,7 +373,7 @@ static int call_api_versions(struct rw_client_conn *c, int16_t version, struct r
     int16_t spoken = error == RW_KERR_UNSUPPORTED_VERSION ? 0 : version;
     rc = rw_api_versions_response_read(&again, spoken, ret);
     if (rc != RW_OK)
-        return rw_client_fail(err, rc, "%s is no broker: its answer to ApiVersions makes no sense",
+        return rw_client_fail(err, rc, "%s is not a broker: its ApiVersions response is invalid",
                               c->address);
     return RW_OK;
 }
@@ -399,8 +400,8 @@ static int negotiate(struct rw_client_conn *c, int64_t timeout_us, struct rw_cli
         rw_client_fail(err, rc, "%s closed the connection at the first request", c->address);
         rw_client_hint(err, "is it a Kafka listener? one with TLS needs --command-config FILE");
     } else if (rc == RW_E_TIMEOUT) {
-        rw_client_fail(err, rc, "%s accepts connections but does not answer", c->address);
-        rw_client_hint(err, "is it a Kafka listener? a broker that hangs shows the same picture");
+        rw_client_fail(err, rc, "%s accepts connections but does not respond", c->address);
+        rw_client_hint(err, "is it a Kafka listener? if so, the broker may be hung");
     }
     rw_arena_deinit(&arena);
     return rc;

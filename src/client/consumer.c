@@ -132,9 +132,10 @@ static int explain_failure(const struct part *p, struct rw_client_err *err)
         return RW_E_RANGE;
     }
     if (why->kafka == RW_KERR_CORRUPT_MESSAGE) {
-        rw_client_fail(err, RW_E_CORRUPT, "%s, partition %d, is damaged at offset %lld",
+        rw_client_fail(err, RW_E_CORRUPT, "%s, partition %d, is corrupt at offset %lld",
                        p->pub.topic, p->pub.partition, (long long)p->pub.position);
-        rw_client_hint(err, "`rollway cluster health` says how far, and what can be done");
+        rw_client_hint(
+            err, "`rollway cluster health` shows the affected offsets and how to repair them");
         return RW_E_CORRUPT;
     }
     snprintf(what, sizeof(what), "reading %s, partition %d", p->pub.topic, p->pub.partition);

@@ -155,7 +155,7 @@ static bool next_batch(struct rw_fetch_state *p, struct rw_fetched_batch *ret_ba
     if (rc < 0) {
         struct rw_client_err why;
         rw_client_fail(&why, rc, "%s",
-                       rc == RW_E_UNSUPPORTED ? RW_OLD_FORMAT_TEXT : "the batch is damaged");
+                       rc == RW_E_UNSUPPORTED ? RW_OLD_FORMAT_TEXT : "the batch is corrupt");
         rw_fetcher_finish(p, &why);
     }
     if (rc < 0 || p->pub.position >= end)

@@ -175,7 +175,7 @@ static int route_partition(struct rw_fetch_state *p, struct rw_client_err *err)
 static void expire(struct rw_link *partitions)
 {
     struct rw_client_err why;
-    rw_client_fail(&why, RW_E_TIMEOUT, "Fetch: no answer in time");
+    rw_client_fail(&why, RW_E_TIMEOUT, "Fetch: no response in time");
     RW_LIST_EACH_SAFE (it, later, partitions)
         if (rw_fetch_has_end(rw_fetch_state_of(it)))
             rw_fetcher_finish(rw_fetch_state_of(it), &why);

@@ -152,7 +152,7 @@ static void buffer_batches(const struct response *r, struct rw_fetch_state *p)
     /* The first batch of a probe is never truncated (KIP-74), so a retry would not help. */
     p->needs_probe = !r->broker->is_probe;
     if (r->broker->is_probe) {
-        rw_client_fail(&why, RW_E_CORRUPT, "the batch is damaged");
+        rw_client_fail(&why, RW_E_CORRUPT, "the batch is corrupt");
         rw_fetcher_finish(p, &why);
     }
 }
@@ -200,7 +200,7 @@ static void apply_row(struct response *r, struct rw_fetch_state *p)
         if (!r->is_throttled && r->had_room)
             wait_longer(r, p);
     } else if (rw_fetch_has_end(p) && row->high_watermark < p->pub.range.end) {
-        rw_client_fail(&why, RW_E_BROKER, "the partition has become shorter");
+        rw_client_fail(&why, RW_E_BROKER, "the partition was truncated");
         why.kafka = RW_KERR_OFFSET_NOT_AVAILABLE; /* a new leader's high watermark may lag */
         rw_fetcher_retry(p, &why);
     } else {
@@ -265,10 +265,10 @@ static void check_stall(struct rw_fetcher *f, const struct response *r)
         return;
     b->stalls = 0;
     rw_client_fail(&why, RW_E_TIMEOUT,
-                   "it is cold, and the leader does not get it from its bucket");
+                   "it is in tiered storage, and the leader cannot read it from the bucket");
     if (r->is_throttled)
         rw_client_fail(&why, RW_E_BROKER,
-                       "a quota lets no fetch through; raise its consumer_byte_rate");
+                       "a quota throttles every fetch; raise its consumer_byte_rate");
     RW_LIST_EACH_SAFE (it, later, &b->partitions) {
         struct rw_fetch_state *p = rw_fetch_state_of(it);
         if (rw_fetch_has_end(p) && p->is_requested && (r->is_throttled || p->cold_wait_ms > 0))

@@ -40,7 +40,8 @@ static int choose_mechanism(struct dialogue *d)
     const struct rw_sasl_handshake_response *m = response;
     if (m->error_code == 0)
         return RW_OK;
-    rw_client_fail(d->err, RW_E_AUTH, "%s takes no login by %s", d->conn->address, name);
+    rw_client_fail(d->err, RW_E_AUTH, "%s does not accept the SASL mechanism %s", d->conn->address,
+                   name);
     for (int32_t i = 0; i < m->n_mechanisms; i++)
         rw_buf_printf(&d->message, "%s%.*s", i ? " or " : "", m->mechanisms[i].n,
                       m->mechanisms[i].p);
@@ -59,7 +60,7 @@ static int exchange_messages(struct dialogue *d)
     for (;;) {
         int rc = rw_sasl_client_step(&d->client, answer, &d->message, &why);
         if (rc)
-            return rw_client_fail(d->err, rc, "login at %s: %s", c->address, why.text);
+            return rw_client_fail(d->err, rc, "authentication at %s: %s", c->address, why.text);
         if (d->message.n == 0)
             return RW_OK;
         const struct rw_sasl_authenticate_request request = {{d->message.p, d->message.n}};

@@ -152,8 +152,7 @@ static int ask_until_answered(struct rw_cluster *c, struct query *q, struct rw_a
         const bool goes_on = c->deadline_us != INT64_MAX || attempt + 1 < TRIES;
         rc = goes_on ? rw_cluster_backoff(c, attempt) : RW_E_TIMEOUT;
         if (rc != RW_OK) {
-            rw_client_fail(err, rc,
-                           "topic %s: no leader answers for its offsets (partition %d: %s)",
+            rw_client_fail(err, rc, "topic %s: no leader returns its offsets (partition %d: %s)",
                            pending->topic->name, pending->partition,
                            q->last_error ? rw_kerr_name(q->last_error) : "none can be reached");
             rw_client_hint(err, "rollway cluster health tells more");

@@ -727,7 +727,7 @@ int rw_producer_flush(struct rw_client_producer *p, struct rw_client_err *err)
             rc = take_answers(p, wait, err);
         if (rc == RW_OK && p->cluster->deadline_us <= rw_producer_now(p))
             rc = rw_client_fail(err, RW_E_TIMEOUT,
-                                "the time limit passed before all was acknowledged");
+                                "the timeout expired before all records were acknowledged");
     }
     return rc;
 }
@@ -739,7 +739,7 @@ static int wait_for_room(struct rw_client_producer *p, struct rw_client_err *err
         if (rc != RW_OK)
             return rc;
         if (p->cluster->deadline_us <= rw_producer_now(p))
-            return rw_client_fail(err, RW_E_TIMEOUT, "the time limit passed");
+            return rw_client_fail(err, RW_E_TIMEOUT, "the timeout expired");
     }
     return RW_OK;
 }

@@ -27,10 +27,11 @@ void rw_producer_give_up_late(struct rw_client_producer *p, struct batch *b)
 {
     struct rw_client_err err;
     const struct rw_client_err *why = b->part->why.text[0] ? &b->part->why : &p->last_err;
-    rw_client_fail(
-        &err, RW_E_TIMEOUT, "writing to %s, partition %d: not acknowledged in time%s%s%s",
-        b->part->topic->name, b->part->index, may_be_stored(b) ? ", it may be stored or not" : "",
-        why->text[0] ? ": " : "", why->text);
+    rw_client_fail(&err, RW_E_TIMEOUT,
+                   "writing to %s, partition %d: not acknowledged in time%s%s%s",
+                   b->part->topic->name, b->part->index,
+                   may_be_stored(b) ? ", it may or may not be stored" : "",
+                   why->text[0] ? ": " : "", why->text);
     err.kafka = why->kafka;
     rw_producer_finish(p, b, -1, RW_E_TIMEOUT, &err);
 }
@@ -108,10 +109,10 @@ void rw_producer_give_up_doubted(struct rw_client_producer *p, struct part *part
     while (!rw_list_empty(&part->queue) && batch_of(part->queue.next)->doubted) {
         struct batch *b = batch_of(rw_list_pop(&part->queue));
         p->n_queued--;
-        rw_client_fail(&err, RW_E_BROKER,
-                       "writing to %s, partition %d: the broker can not tell any more whether it "
-                       "is stored",
-                       part->topic->name, part->index);
+        rw_client_fail(
+            &err, RW_E_BROKER,
+            "writing to %s, partition %d: the broker can no longer determine whether it is stored",
+            part->topic->name, part->index);
         err.kafka = RW_KERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
         rw_producer_finish(p, b, -1, RW_E_BROKER, &err);
     }
@@ -187,7 +188,7 @@ static void answer_batch(struct rw_client_producer *p, struct batch *b,
         return;
     }
     (void)rw_client_fail_kafka(&err, error, m->error_message.p, m->error_message.n,
-                               "the broker answers");
+                               "the broker returned");
     if (sequence) {
         out_of_order(p, b, &err);
     } else {
@@ -256,7 +257,7 @@ void rw_producer_lost_connection(struct rw_client_producer *p, struct rw_client_
 void rw_producer_broker_left(void *arg, struct rw_client_conn *c)
 {
     struct rw_client_err err;
-    rw_client_fail(&err, RW_E_CLOSED, "%s is no broker of the cluster any more", c->address);
+    rw_client_fail(&err, RW_E_CLOSED, "%s is no longer a broker of the cluster", c->address);
     take_back(arg, c, &err);
 }
 
@@ -278,7 +279,7 @@ int64_t rw_producer_check_overdue(struct rw_client_producer *p, struct rw_client
         at = sent->sent_us + p->cluster->options.request_timeout_us;
     if (at > rw_producer_now(p))
         return at;
-    rw_client_fail(&err, RW_E_TIMEOUT, "%s has not answered", c->address);
+    rw_client_fail(&err, RW_E_TIMEOUT, "%s has not responded", c->address);
     rw_producer_lost_connection(p, c, &err);
     return INT64_MAX;
 }

@@ -53,7 +53,7 @@ int rw_remote_group_ask(struct rw_remote_group *g, struct rw_admin_request reque
     if (!request.body)
         return rw_client_no_memory(err);
     if (!*g->name || strlen(g->name) > INT16_MAX)
-        return rw_client_fail(err, RW_E_INVAL, "the name of a group has 1 to %d bytes", INT16_MAX);
+        return rw_client_fail(err, RW_E_INVAL, "a group name must have 1 to %d bytes", INT16_MAX);
     for (int attempt = 0;; attempt++) {
         int rc = RW_OK;
         if (!rw_cluster_node(g->cluster, g->coordinator))

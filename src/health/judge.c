@@ -30,13 +30,13 @@ static void judge_rights(struct rw_judging *j)
                                b->told->troubles_error_code == RW_KERR_CLUSTER_AUTHORIZATION_FAILED;
     }
     if (j->health.is_denied)
-        rw_health_add(j, RW_HEALTH_WARNING, "not_permitted", RW_HEALTH_NO_NODE,
-                      "the controller, the disks and the nodes' own troubles are not shown: that "
-                      "needs the right to describe the cluster; nor are topics that this user may "
-                      "not describe");
+        rw_health_add(
+            j, RW_HEALTH_WARNING, "not_permitted", RW_HEALTH_NO_NODE,
+            "the controller, the disks and the nodes' faults are not shown: that needs permission "
+            "to describe the cluster; nor are topics that this user may not describe");
     if (f->lacks_topics)
         rw_health_add(j, RW_HEALTH_WARNING, "not_permitted", RW_HEALTH_NO_NODE,
-                      "some topics are not checked: that needs the right to describe them");
+                      "some topics are not checked: that needs permission to describe them");
 }
 
 static void judge_voters(struct rw_judging *j,
@@ -54,8 +54,8 @@ static void judge_voters(struct rw_judging *j,
     }
     if (p->n_current_voters == 2)
         rw_health_add(j, RW_HEALTH_WARNING, "two_voters", RW_HEALTH_NO_NODE,
-                      "the quorum has two voters, %d and %d, and without either no leader can "
-                      "move: add a third with `rollway cluster quorum add`",
+                      "the quorum has two voters, %d and %d, and if either fails no leader can be "
+                      "elected: add a third with `rollway cluster quorum add`",
                       p->current_voters[0].replica_id, p->current_voters[1].replica_id);
 }
 
@@ -69,7 +69,7 @@ static void judge_controller(struct rw_judging *j)
     j->health.controller = !why;
     if (why)
         rw_health_add(j, RW_HEALTH_PROBLEM, "no_controller", RW_HEALTH_NO_NODE,
-                      "no controller answers, so no leader can move: %s", why);
+                      "no controller answers, so no leader can be elected: %s", why);
     else if (rw_health_quorum(m))
         judge_voters(j, m->topics->partitions);
 }

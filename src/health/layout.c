@@ -85,7 +85,7 @@ static void warn_of_topics(struct rw_judging *j, const char *cause, struct topic
         rw_health_add(j, RW_HEALTH_WARNING, cause, RW_HEALTH_NO_NODE,
                       "%d %s %s: run `rollway topic alter%s %s`%s", list.n,
                       list.n == 1 ? "topic has" : "topics have", fault, list.names, option,
-                      list.n_unnamed ? rw_health_text(j, ", and then ask again for the other %d",
+                      list.n_unnamed ? rw_health_text(j, ", and then check again for the other %d",
                                                       list.n_unnamed)
                                      : "");
 }
@@ -112,7 +112,7 @@ static void judge_copies(struct rw_judging *j)
         if (t->hides_settings)
             rw_health_add(j, RW_HEALTH_WARNING, "not_permitted", RW_HEALTH_NO_NODE,
                           "settings such as min.insync.replicas of some topics are not checked: "
-                          "that needs the right DescribeConfigs on them");
+                          "that needs the DescribeConfigs permission on them");
         if (has_fewer_replicas(t, REPLICAS))
             continue; /* with a higher minimum, every restart would stop its writes */
         if (t->in_sync_min > 0 && t->in_sync_min < IN_SYNC_MIN)

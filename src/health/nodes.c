@@ -26,8 +26,8 @@ void rw_health_judge_fenced(struct rw_judging *j, const struct rw_health_broker 
                       "broker %d runs, but the controller has fenced it", b->id);
     else if (is_needed)
         rw_health_add(j, RW_HEALTH_PROBLEM, "broker_down", b->id, "broker %d is down, %s", b->id,
-                      b->is_silent ? "hangs or is cut off: it does not answer"
-                                   : "or cut off from the controller");
+                      b->is_silent ? "hung or isolated: it does not respond"
+                                   : "or isolated from the controller");
     else
         rw_health_add(j, RW_HEALTH_WARNING, "broker_down", b->id,
                       "broker %d is down, and has no replica of a topic that you can see: "
@@ -41,7 +41,7 @@ static void warn_of_open_ports(struct rw_judging *j, const char *role, int32_t n
                                struct rw_str ports)
 {
     rw_health_add(j, RW_HEALTH_WARNING, RW_CAUSE_OPEN_PORTS, node,
-                  "%s %d lets in whoever reaches %.*s, without a login", role, node, ports.n,
+                  "%s %d accepts any client on %.*s, without a login", role, node, ports.n,
                   ports.p);
 }
 
@@ -87,9 +87,10 @@ static void take_warnings(struct rw_judging *j, const struct rw_describe_cluster
 static void judge_report(struct rw_judging *j, const struct rw_health_broker *b)
 {
     if (b->is_stranger) {
-        rw_health_add(j, RW_HEALTH_PROBLEM, "other_cluster", b->id,
-                      "at the address of broker %d answers another cluster, %.*s: stop that node",
-                      b->id, b->told->cluster_id.n, b->told->cluster_id.p);
+        rw_health_add(
+            j, RW_HEALTH_PROBLEM, "other_cluster", b->id,
+            "the address of broker %d is used by a node of another cluster, %.*s: stop that node",
+            b->id, b->told->cluster_id.n, b->told->cluster_id.p);
         return;
     }
     for (int32_t i = 0; i < b->told->n_troubles; i++)
@@ -121,7 +122,7 @@ static void judge_disks(struct rw_judging *j, const struct rw_health_broker *b)
         const struct rw_describe_log_dirs_response_dir *d = &b->disks->results[i];
         if (d->error_code || d->is_cordoned)
             rw_health_add(j, RW_HEALTH_PROBLEM, "writes_refused", b->id,
-                          "broker %d refuses writes to %.*s: %s", b->id, d->log_dir.n, d->log_dir.p,
+                          "broker %d rejects writes to %.*s: %s", b->id, d->log_dir.n, d->log_dir.p,
                           d->error_code ? rw_kerr_name(d->error_code) : "its disk is too full");
     }
 }
@@ -145,7 +146,7 @@ static void judge_offsets(struct rw_judging *j, int32_t broker,
             return;
         j->health.offline++;
         rw_health_add(j, RW_HEALTH_PROBLEM, "offline", broker,
-                      "%.*s-%d is offline: its leader, broker %d, answers %s; its log says why",
+                      "%.*s-%d is offline: its leader, broker %d, returns %s; its log says why",
                       t->name.n, t->name.p, p->partition_index, broker,
                       rw_kerr_name(p->error_code));
     }
@@ -175,7 +176,7 @@ void rw_health_judge_serving(struct rw_judging *j, const struct rw_health_broker
     judge_disks(j, b);
     if (b->why_no_offsets)
         rw_health_add(j, RW_HEALTH_PROBLEM, "no_answer", b->id,
-                      "broker %d does not tell its offsets: %s", b->id, b->why_no_offsets);
+                      "broker %d does not return its offsets: %s", b->id, b->why_no_offsets);
     for (int32_t i = 0; b->offsets && i < b->offsets->n_topics; i++)
         judge_offsets(j, b->id, &b->offsets->topics[i]);
     if (b->groups)

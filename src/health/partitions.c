@@ -21,8 +21,8 @@ static void judge_if_behind(struct rw_judging *j, int32_t broker)
     if (behind.n > 0 && j->health.is_denied)
         rw_health_add(
             j, RW_HEALTH_WARNING, "not_permitted", broker,
-            "broker %d is not in sync in %s; you may not see whether a move is the reason", broker,
-            rw_health_name(j, &behind));
+            "broker %d is not in sync in %s; you may not see whether a reassignment is the reason",
+            broker, rw_health_name(j, &behind));
     else if (behind.n > 0)
         rw_health_add(j, RW_HEALTH_PROBLEM, "broker_behind", broker,
                       "broker %d is behind: it is not in sync in %s", broker,
@@ -62,11 +62,11 @@ static const char *awaited_by(struct rw_judging *j, const struct rw_meta_partiti
     text = add_brokers(j, text, p->eligible, p->n_eligible, "eligible");
     text = add_brokers(j, text, p->last_known, p->n_last_known, "last known");
     if (has_running_last_known(j, p))
-        text = rw_health_text(
-            j,
-            "%s; start any that are down; if they or their records are gone for good, "
-            "`rollway cluster elect --unclean` accepts the loss",
-            text);
+        text =
+            rw_health_text(j,
+                           "%s; start any that are down; if they or their records are permanently "
+                           "lost, `rollway cluster elect --unclean` accepts the loss",
+                           text);
     return *text ? text
                  : add_brokers(j, "", p->replicas, p->n_replicas, "not known to be complete");
 }
@@ -80,7 +80,7 @@ static const struct {
 } ailments[] = {
     [LEADERLESS] = {"no_leader", "no leader"},
     [UNDER_MIN_ISR] = {"under_min_isr",
-                       "fewer replicas in sync than min.insync.replicas, so writes are refused"},
+                       "fewer replicas in sync than min.insync.replicas, so writes are rejected"},
     [UNDER_REPLICATED] = {"under_replicated", "under-replicated"}};
 
 /* To a user who may not list the moves, a new replica looks like one that is behind. */
@@ -137,7 +137,7 @@ void rw_health_judge_partitions(struct rw_judging *j)
     struct rw_health *h = &j->health;
     if (f->why_no_topics)
         rw_health_add(j, RW_HEALTH_PROBLEM, "no_answer", RW_HEALTH_NO_NODE,
-                      "the partitions cannot be looked at: %s", f->why_no_topics);
+                      "the partitions cannot be checked: %s", f->why_no_topics);
     for (int32_t i = 0; i < f->n_brokers; i++)
         if (!f->brokers[i].is_fenced) /* one that is down has a finding that says so */
             judge_if_behind(j, f->brokers[i].id);

@@ -217,7 +217,7 @@ def _():
     back_up(b, FOLDER)
     for log, text in ("t-0", b"t"), ("keyed-0", b"value"):
         rot(*glob.glob(f"backup/data/{log}/*"), text)
-    assert "damaged" not in back_up(b, FOLDER, "--keep-last", 1)
+    assert "corrupt" not in back_up(b, FOLDER, "--keep-last", 1)
     same(2, back_up(b, FOLDER, "--verify").count("fetched again"))
     rollway("backup", "verify", "backup")
 

@@ -110,7 +110,7 @@ def _():
     b.stop()
     shutil.rmtree(b.data + "/t-0")
     said = rollway(b, "log", "restore", "backup/t-0", b.data + "/t-0")
-    for words in ("group billing stands at offset 8", "queue workers stands at offset 10"):
+    for words in ("group billing is at offset 8", "queue workers is at offset 10"):
         assert words in said, said
     b.start()
     same([10], [row[1] for row in b.offsets("t", (0, LATEST))])

@@ -73,7 +73,7 @@ def _():
         ("DELETE", refusal(403, "AccessDenied"), 4, "may be left in the bucket"),
         ("PUT", refusal(403, "RequestTimeTooSkewed"), 4, "clocks"),
         ("GET", (404, {}, b"<html>nothing</html>"), 1, "no answer of an S3 store"),
-        ("GET", "flip", 1, "other bytes"),
+        ("GET", "flip", 1, "different bytes"),
         ("DELETE", (204, {}, b""), 1, "can still be read"),
     ):
         with bucket.spoiled(lambda asked: fault if asked == kind else None):

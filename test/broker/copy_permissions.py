@@ -15,7 +15,7 @@ CASES = [
     ("topics", ["all topic hidden"], 0, HIDDEN, 0, HIDDEN),
     ("settings", ["describe-configs topic t"], 1, "settings of 't'", 7, "needs DescribeConfigs"),
     ("offsets", ["all topic __consumer_offsets", "all group g"], 0, "committed offsets",
-     7, "positions of g"),
+     7, "committed offsets of g"),
     ("schemas", ["all topic _schemas"], 0, "the schemas", 0, "the schemas"),
     ("alerts", ["all topic __rollway_alerts"], 0, "the alert rules", 0, "the alert rules"),
     # Several kinds share one permission, and a backup fails at the first of them.
@@ -98,7 +98,7 @@ def _():
     mirror.until(lambda: new.committed("g", "t", [0])[0] == 1, "the offset does not follow")
     mirror.until(lambda: mirror.metric("faults") == 0, "the mirror fails")
     old.delete_records("t", 0, 1)
-    mirror.says("moving the start of a copy")
+    mirror.says("advancing the start offset of a copy")
     mirror.stop()
     assert "needs Delete on t" in messages(new, *words, status=7)
     # A broker that is down does not hide that another one rejects the password.
@@ -113,7 +113,7 @@ def _():
     assert "needs Read" in messages(old, "-b", old.address, "--command-config", "ann", "cluster",
                                     "backup", "backup", status=7)
     output = messages(Broker(), "cluster", "restore", "--yes", "backup", "t")
-    assert "t lacks the records of partition 0" in output and "are back" not in output, output
+    assert "t lacks the records of partition 0" in output and "are restored" not in output, output
 
 
 @scenario("a mirror warns of ACLs, quotas and users only if the source has some")

@@ -83,7 +83,7 @@ def _():
     same("CORRUPT_MESSAGE", b.fetch("t", 0, 2)[0])
     is_named(b, "2-2")
     done = b.try_rollway("consume", "t", "-o", "start", "-e")
-    assert done.returncode and "damaged at offset 2" in done.stderr, done.stderr
+    assert done.returncode and "corrupt at offset 2" in done.stderr, done.stderr
     step("it is not forgotten, though nothing reads it again")
     b.restart(signal.SIGKILL)
     is_named(b, "2-2")

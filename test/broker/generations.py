@@ -106,7 +106,7 @@ def _():
     empty = Broker(SAME_ID)
     for _ in "without the topic", "with a namesake":
         said = back_up(empty, "--keep-last", 1, "--metrics-file", "age.prom", status=8)
-        assert "begun anew" in said and "t-0" in said and not os.path.exists("age.prom"), said
+        assert "was recreated" in said and "t-0" in said and not os.path.exists("age.prom"), said
         same(first, files())
         empty.rollway("produce", "t", stdin="new\n")
     back_up(empty, "--accept-loss")
@@ -145,12 +145,12 @@ def _():
         f.write(b"\1")
     done = try_rollway("backup", "verify", "backup")
     same((8, 2, 1), (done.returncode, done.stdout.count("damaged"), done.stderr.count(piece)))
-    assert "not whole" in rollway("backup", "prune", "backup", "--keep-last", 1, status=8)
+    assert "is incomplete" in rollway("backup", "prune", "backup", "--keep-last", 1, status=8)
     assert "fetched again" in back_up(b)
     same(3, rollway("backup", "verify", "backup").count("intact"))
     newest = generations()[-1]["generation"]
     write_file(f"backup/generations/{newest}.manifest", "rollway-backup 3\n")
-    assert "is damaged" in back_up(b, "--keep-last", 1, status=8)
+    assert "is corrupt" in back_up(b, "--keep-last", 1, status=8)
     rollway("backup", "prune", "backup", "--forget", newest)
     same(3, len(generations()))
     manifests = sorted(glob.glob("backup/generations/*"))
@@ -248,7 +248,7 @@ def _():
     for new in refilled, other:
         new.create("t")
         new.write("t", numbered("new", 60))
-    assert "begun anew" in back_up(refilled, "--keep-last", 1, status=8)
+    assert "was recreated" in back_up(refilled, "--keep-last", 1, status=8)
     again = Broker(SAME_ID)
     again.rollway("cluster", "restore", "backup", "-y")
     back_up(again, "--keep-last", 1)

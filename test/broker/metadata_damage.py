@@ -53,7 +53,7 @@ def _():
             b.stop(how)
             log.flip_bit(b, text)
             is_refused(b)
-            assert "one wrong bit" in recover(b)
+            assert "one flipped bit" in recover(b)
             b.start()
             same(sorted(TOPICS + ["newest"]), sorted(b.topics()), "the topics")
             same("777777777", b.configs("billing")["retention.ms"], "the retention")

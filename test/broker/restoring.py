@@ -162,7 +162,7 @@ def _():
     old.write("t", ["last"])
     old.rollway("cluster", "backup", url, *sets, env={"TMPDIR": old.dir})
     with bucket.spoiled(fail_midway):
-        assert "goes on from here" in restore(new, *sets, place=url, status=4)
+        assert "again to resume" in restore(new, *sets, place=url, status=4)
     assert 0 < new.end("t") < old.end("t")
     same("NOT_ENOUGH_REPLICAS", new.produce("t", 0, ["too early"])[0])
     new.restart()
@@ -352,7 +352,7 @@ def _():
     for _ in "the original", "the restored one":
         restore(b)
         b.configure("t", max_message_bytes=0)
-        assert "takes no writes" in restore(b)
+        assert "rejects writes" in restore(b)
         same("0", b.configs("t")["max.message.bytes"])
         b.delete("t")
 
@@ -374,7 +374,7 @@ def _():
     b.allow("allow ann read topic t")
     assert "gets no ACLs" in copy(".b")
     b.allow("deny bob read topic t")
-    assert "original's denials" in copy(".c", status=4)
+    assert "original topic's DENY rules" in copy(".c", status=4)
 
 
 @scenario("a collector that starts during a restore delivers its line whole afterwards")
@@ -398,7 +398,7 @@ def _():
     first = until(lambda: "audit" in old.topics() and seen(old, "audit"), "nothing is audited")
     old.rollway("cluster", "backup", "backup")
     for _ in range(2):
-        assert "audit comes back as audit.restored" in restore(new)
+        assert "audit is restored as audit.restored" in restore(new)
     assert seen(new, "audit.restored").replace("audit.restored", "audit").startswith(first)
     same([2000], [q["value"] for q in json.loads(new.rollway("quota", "list", "--json"))])
     same(["audit", "audit.restored"],

@@ -243,7 +243,7 @@ def _():
     b.stop()
     b.rollway("log", "import", b.data + "/t-0", stdin="imported\n")
     said = b.try_rollway("log", "backup", b.data, b.data + ".backup")
-    assert said.returncode == 0 and "only in cold storage" in said.stderr, said
+    assert said.returncode == 0 and "only in tiered storage" in said.stderr, said
     b.wipe()
     b.rollway("log", "restore", b.data + ".backup", b.data)
     b.start()
@@ -255,7 +255,7 @@ def _():
     b = Tiered()
     made = b.begin()
     said = b.try_rollway("cluster", "backup", "--no-cold", b.data + ".backup")
-    assert said.returncode == 0 and "only in cold storage" in said.stderr, said
+    assert said.returncode == 0 and "only in tiered storage" in said.stderr, said
     same(0, b.metric("rollway_cold_cache_bytes"))
     b.stop()
     b.wipe()

@@ -84,7 +84,7 @@ def _():
     for value in "xyz":
         copy.write("t", [value * 800])
     health_says(copy, "only reads the bucket.*cold_stalled")
-    assert "lives: its broker" in copy.rollway("cold", "restore", "--take-over", status=6)
+    assert "running: its broker" in copy.rollway("cold", "restore", "--take-over", status=6)
     copy.delete_records("t", 0, 5)
     copy.delete("t")
     copy.says("does not own them")
@@ -136,7 +136,7 @@ def _():
     for _ in range(2):
         done = new.try_rollway(*restore)
         same(0, done.returncode, done.stderr)
-        assert "later topic is taken" in done.stderr and "t is not" not in done.stderr, done.stderr
+        assert "so the newer topic" in done.stderr and "t is not" not in done.stderr, done.stderr
     new.rollway(*restore, "t", status=7)
     new.rollway(*restore, "t", "--suffix", ".old")
     same((earlier, later), (values(new.read("t.old")), values(new.read("t"))))
@@ -325,7 +325,7 @@ def _():
         for key in states(bucket):
             bucket.objects[key] = moved(bucket.objects[key], old.port, silent.getsockname()[1])
         new = broker_of(bucket)
-        assert "and may live" in new.rollway("cold", "restore", "--take-over", status=6)
+        assert "may still be running" in new.rollway("cold", "restore", "--take-over", status=6)
         assert "t" not in new.topics()
         new.rollway("cold", "restore", "--take-over", "--force")
 

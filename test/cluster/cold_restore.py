@@ -234,7 +234,7 @@ def _():
     state, new = bucket.objects[key][:-4], broker_of(bucket)
     for marks, status, words in (
         ([(far, far + 1)] * 4000 + [(far, far)] * 1000, 0, "planned"),
-        ([(far, far)] * 1700, 1, "more partitions without records"),
+        ([(far, far)] * 1700, 1, "too many empty partitions"),
     ):
         changed = state.replace(partitions([(0, 3)]), partitions(marks))
         bucket.objects[key] = changed + struct.pack(">I", crc32c(changed))
@@ -279,7 +279,7 @@ def _():
     old.rollway("topic", "add-partitions", "t", "-n", "1")
     all_is_in(bucket, old)
     done = new.try_rollway("cold", "restore", "--take-over")
-    assert done.returncode == 6 and "t has got more partitions" in done.stderr, done
+    assert done.returncode == 6 and "t has gained partitions" in done.stderr, done
 
 
 @scenario("a restore says why it cannot be done, and changes nothing then")
@@ -307,7 +307,7 @@ def _():
     newest = states(bucket)[-1]
     whole = bucket.objects[newest]
     bucket.objects[newest] = whole[:20] + bytes([whole[20] ^ 1]) + whole[21:]
-    refuses("is damaged")
+    refuses("is corrupt")
     bucket.objects[newest] = whole
     with bucket.spoiled("pages"):
         same(["t"], list(restore(new, "t")))

@@ -133,7 +133,7 @@ def _():
     c[1].rollway("topic", "create", "t", "--replicas", 1)
     until(lambda: c[3].view(), "node 3 does not listen")
     grow = ["cluster", "grow", "--dry", "--connect-timeout"]
-    assert "does not answer" in c[1].try_rollway(*grow, "1s").stderr, "it waits without an end"
+    assert "does not respond" in c[1].try_rollway(*grow, "1s").stderr, "it waits without an end"
     command = spawn([options.program, *grow, "5m", "-b", c[1].address], "grow.out")
     until(lambda: "waiting for broker 3" in text_of("grow.out"), lambda: text_of("grow.out"))
     with Relay(c[3].port, lambda frame: frame, late_port):
@@ -148,7 +148,7 @@ def _():
     same(0, c[2].try_rollway("log", "backup", c[2].data, "own").returncode, "log backup")
     shutil.rmtree(c[2].data + "/t-0")
     refused = c[2].try_rollway("log", "restore", "own/t-0", c[2].data + "/t-0")
-    assert "stay alike" in refused.stderr and not os.path.exists(c[2].data + "/t-0"), refused.stderr
+    assert "identical" in refused.stderr and not os.path.exists(c[2].data + "/t-0"), refused.stderr
     step("all disks are lost, and the page is followed")
     c.kill()
     for node in c.nodes:

@@ -253,7 +253,7 @@ def _():
     done = b.try_rollway("cluster", "health", "-e")
     same(4, done.returncode, "the exit code")
     told = done.stdout
-    assert told.startswith("unknown: ") and "right to describe the cluster" in told, told
+    assert told.startswith("unknown: ") and "permission to describe the cluster" in told, told
     assert "topics that this user may not describe" in told, told
     b.allow("allow ANONYMOUS describe cluster", "allow ops describe cluster")
     until(lambda: "topics are not checked" in b.try_rollway("cluster", "health").stdout, "silence")

@@ -178,7 +178,7 @@ def _():
     c[3].kill()
     c.formed()
     files = report(c[1], "report.tar.gz", status=7)
-    assert "node 3 does not answer" in files["README.txt"], files["README.txt"]
+    assert "node 3 does not respond" in files["README.txt"], files["README.txt"]
     assert "broker 3 is down" in files["health.txt"] and "t " in files["partitions.txt"]
     assert "retention.ms=123456789" in files["topic-settings.txt"]
     same(100, json.loads(files["quorum.json"])["leader"])

@@ -200,7 +200,7 @@ def _():
     assert "a later cluster" in notes(third, "cluster", "restore", "backup", "--yes")
     third.delete("input")
     said = notes(third, "cold", "restore")
-    assert "counter gets positions from the bucket, but topics such as output" in said, said
+    assert "counter gets committed offsets from the bucket, but topics such as output" in said, said
 
 
 @scenario("a cluster is lost while a tiered topic is being restored")

@@ -129,7 +129,7 @@ def _():
         done |= {d.record.value for d in m.deliveries}
         if done == set(sent):
             break
-    told = f"broker {victim.id} is down, or cut off from the controller"
+    told = f"broker {victim.id} is down, or isolated from the controller"
     until(lambda: told in calls.GetCluster().problems, "the dead broker is not named")
     same(
         [False],

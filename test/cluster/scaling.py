@@ -187,7 +187,7 @@ def _():
     fill(c, "t", 3)
     refused(c, 1, "t needs 4 brokers", "topic", "alter", "t", "-r", 4)
     refused(c, 5, "no topic u", "topic", "alter", "u", "-r", 2)
-    refused(c, 2, "--replicas is 1 to 32", "topic", "alter", "t", "-r", 0)
+    refused(c, 2, "--replicas must be from 1 to 32", "topic", "alter", "t", "-r", 0)
     assert 6e6 < plan(c, "topic", "alter", "t", "-r", 3)["bytes"] < 7e6
     interrupted()
     c.rollway("cluster", "rebalance", "--cancel")
@@ -221,7 +221,7 @@ def _():
     same("would ask to cancel: moves 3\n", cancel("--dry").stdout)
     done = cancel()
     same((7, "canceled: moves 1, refused 2\n"), (done.returncode, done.stdout), done.stderr)
-    assert "move of t-0" in done.stderr and "move of t-1" in done.stderr, done.stderr
+    assert all(f"reassignment of t-{i}" in done.stderr for i in (0, 1)), done.stderr
     done = cancel("--json")
     rows = [{"topic": "t", "partition": i} for i in (0, 1)]
     same({"dry": False, "canceled": 0, "refused": rows}, json.loads(done.stdout))

@@ -140,7 +140,7 @@ def _():
     for words, status, bad in [
         ("another schema with that id", 6, [*many[3:], {**many[1], "subject": "x", **record("x")}]),
         ("has the id 2 there", 6, [{**many[9], "subject": "s1"}]),
-        ("two meanings", 6, [many[8], {**many[9], "id": 9}]),
+        ("two different schemas", 6, [many[8], {**many[9], "id": 9}]),
         ('needs a "subject"', 1, [{"schema": '"int"'}]),
     ]:
         says(b, status, words, "schema", "import", "-", stdin=json.dumps(bad))
@@ -152,7 +152,7 @@ def _():
     b.rollway("schema", "export", here("all.json"))
     says(b, 0, "1500 versions were there", "schema", "import", here("all.json"))
     of_context = json.dumps({**many[4], "subject": ":.c:s"})
-    says(b, 7, "left out", "schema", "import", "-", stdin=of_context)
+    says(b, 7, "are skipped", "schema", "import", "-", stdin=of_context)
 
 
 @scenario("a backup brings the schemas of its records, and no later id is given again")
@@ -238,7 +238,7 @@ def _():
         return {"subject": f"s{number}", "version": 1, "id": number, **record(f"f{number}"), **more}
 
     for status, words, versions in [
-        (6, "has erased another schema", [version(6), version(5)]),
+        (6, "has permanently deleted another schema", [version(6), version(5)]),
         (6, "another schema has its GUID", [version(6, **guid), version(7, **guid)]),
         (6, "another schema has its GUID", [version(6, guid=first["guid"])]),
         (7, "other GUIDs", [{**first, **guid}]),
@@ -248,7 +248,8 @@ def _():
     same(end, new.end(TOPIC))
     other = broker()
     other.rollway("schema", "import", "-", stdin=json.dumps(version(5)))
-    says(other, 6, "id 5, which the backup has erased", "cluster", "restore", "-y", backup, "gone")
+    says(other, 6, "id 5, which the backup has permanently deleted",
+         "cluster", "restore", "-y", backup, "gone")
     assert "gone" not in other.topics()
     says(other, 7, "other schemas: 5.", "schema", "import", old.url)
 

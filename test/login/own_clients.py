@@ -104,7 +104,7 @@ def _():
         (4, "set sasl.mechanism to SCRAM-SHA-512", ("BRIEF", *SCRAM, "sasl.mechanism=PLAIN")),
         (4, "certificate is not trusted", ("S", *SCRAM, other)),
         (4, "demands a certificate", ("M", "security.protocol=SSL", TRUST)),
-        (3, "does it want a login", ("S", "security.protocol=SSL", TRUST)),
+        (3, "does it require authentication", ("S", "security.protocol=SSL", TRUST)),
         (3, "one with TLS needs --command-config", ("S",)),
         (3, "is TLS on there", ("OPEN", *SCRAM)),
         (2, "security.protocol must be", ("S", "security.protocol=TLS")),
@@ -199,7 +199,7 @@ def _():
     with Broker("listeners=PLAINTEXT://:%d" % port, port=port) as b:
         b.says("gets in without a login")
         told = b.rollway("cluster", "health")
-        assert "warning: broker 1 lets in whoever reaches PLAINTEXT://:%d" % port in told, told
+        assert "warning: broker 1 accepts any client on PLAINTEXT://:%d" % port in told, told
     assert "without a login" not in broker.log()
     assert "warning" not in broker.rollway("cluster", "health")
 

@@ -335,7 +335,8 @@ def _():
     plan = new.try_rollway("cluster", "restore", "backup", "--dry")
     assert plan.returncode == 0 and "t: its masks apply" in plan.stderr, plan
     words = new.rollway("cluster", "restore", "backup", "-y", status=7)
-    assert "t: its masks withheld 1 of" in words and "t: its records are back" not in words, words
+    assert "t: its masks withheld 1 of" in words, words
+    assert "t: its records are restored" not in words, words
     new.restart()
     new.send("t", TEXT)
     same(MASKED + ["***"] + MASKED, lines_in(new, "t"))

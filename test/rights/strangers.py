@@ -284,7 +284,7 @@ def _():
     told = f"http://{host}:{http} (search), syslog://{host}:{syslog}"
     assert told in b.says("without a login")
     out = b.rollway("cluster", "health")
-    assert "warning: broker 1 lets in whoever reaches " + told in out, out
+    assert "warning: broker 1 accepts any client on " + told in out, out
     cluster = b.json("/rollway.v1.AdminService/GetCluster", {}, basic("admin"))
     assert not cluster.get("problems"), cluster
     assert ["warning: " + text in out for text in cluster["warnings"]] == [True], cluster

@@ -62,7 +62,7 @@ static int add_described(struct rw_cluster_copy *c, struct rw_meta_records *list
             rc = note_inherited(c, k);
         else if (fate == RW_KAFKA_SETTING_REFUSED && k->config_source == source)
             rc = rw_cluster_copy_remark(
-                c, RW_FACT_LEFT_OUT, "the setting %.*s of %s%.*s, which Rollway would refuse",
+                c, RW_FACT_LEFT_OUT, "the setting %.*s of %s%.*s, which Rollway would reject",
                 k->name.n, k->name.p, of.name.n > 0 ? "" : "all brokers", of.name.n, of.name.p);
     }
     if (!rc && topic) {
@@ -152,6 +152,6 @@ int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_rec
     rc = rc ? rc : rw_source_describe_settings(c->admin, all_brokers, list->arena, &all);
     rc = rc ? rc : add_settings(c, list, all, RW_SOURCE_DYNAMIC_DEFAULT_BROKER);
     if (!rc && c->is_kafka && rw_cluster_topic(c->admin->cluster, "__share_group_state"))
-        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the positions of Kafka's share groups");
+        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the offsets of Kafka's share groups");
     return rc ? rc : add_settings_of_groups(c, list);
 }

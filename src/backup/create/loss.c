@@ -239,13 +239,13 @@ static int check_new_life(struct rw_cluster_copy *c)
     c->reports_loss = decision == RW_LOSS_REJECT;
     if (c->reports_loss)
         return rw_admin_refuse(c->admin, RW_E_INVAL,
-                               "restore it with rollway cluster restore; if the records are to be "
-                               "gone, back up once with --accept-loss",
-                               "no backup was made: the cluster has begun anew, and lacks what "
+                               "restore it with rollway cluster restore; if the loss is intended, "
+                               "back up once with --accept-loss",
+                               "no backup was made: the cluster was recreated, and lacks what "
                                "generation %s has, such as %s",
                                c->before.name.id, worst.name);
     return rw_cluster_copy_remark(
-        c, RW_FACT_LOST, "what the cluster lacked when it began anew, such as %s", worst.name);
+        c, RW_FACT_LOST, "what the cluster lacked when it was recreated, such as %s", worst.name);
 }
 
 int rw_cluster_copy_check_life(struct rw_cluster_copy *c)

@@ -197,7 +197,8 @@ int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw
             return list_open(m, err);
         before = m->ms;
     }
-    return rw_client_fail(err, RW_E_AGAIN, "transactions follow each other too fast to tell apart");
+    return rw_client_fail(err, RW_E_AGAIN,
+                          "transactions complete too quickly to find a consistent point in time");
 }
 
 int64_t rw_moment_next_committing(const struct rw_moment *m, size_t *at)

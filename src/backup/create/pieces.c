@@ -99,7 +99,7 @@ static int count_intact(struct taking *k, const struct rw_backup_files *pieces, 
         }
     if (!rc && n < pieces->n)
         rw_admin_tell(k->copy->admin,
-                      "%s: the backup's %s is damaged or missing, and is fetched again",
+                      "%s: the backup's %s is corrupt or missing, and is fetched again",
                       k->log->name, pieces->at[n].name);
     *ret_n = n;
     return rc;
@@ -372,7 +372,7 @@ static int enter_new(struct rw_cluster_copy *c, struct rw_taken_log *taken)
         return rc ? rw_client_no_memory(c->admin->err) : RW_OK;
     c->has_cold = true;
     return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                                  "%s: offsets below %" PRId64 " are only in cold storage",
+                                  "%s: offsets below %" PRId64 " are only in tiered storage",
                                   log->name, begin);
 }
 

@@ -520,8 +520,9 @@ static int describe(struct topics *all, struct topic *const *topics, int n)
     int rc = n_asked > 0 ? rw_cluster_copy_topic_settings(c, asked, n_asked) : RW_OK;
     for (int i = 0; !rc && i < n; i++)
         if (topics[i]->settings.error && (look_again(c, topics[i]) || !is_gone(topics[i])))
-            rc = rw_client_fail(c->admin->err, RW_E_BROKER, "the settings of '%s' are not told: %s",
-                                topics[i]->there->name, rw_kerr_name(topics[i]->settings.error));
+            rc = rw_client_fail(c->admin->err, RW_E_BROKER,
+                                "cannot describe the settings of '%s': %s", topics[i]->there->name,
+                                rw_kerr_name(topics[i]->settings.error));
     return rc;
 }
 

@@ -13,7 +13,7 @@ static bool is_taken(void *mirror, const struct rw_seen_topic *t)
     if (strcmp(name, RW_SCHEMAS_TOPIC) == 0 && !rw_round_copies_schemas_topic(m))
         return false;
     if (rw_str_is(rw_str(m->brokers.audit_topic), name)) {
-        rw_admin_tell(&m->target, "%s is left out: this cluster writes its own audit log there",
+        rw_admin_tell(&m->target, "%s is skipped: this cluster writes its own audit log there",
                       name);
         return false;
     }
@@ -85,11 +85,11 @@ static int describe_source(struct rw_mirror *m, struct rw_source *s)
     if (!rc)
         return RW_OK;
     const struct rw_client_err why = *m->source.err;
-    return rw_admin_refuse(
-        &m->source, rc,
-        is_unreached ? "--from names its brokers, and --from-config FILE has its login and TLS"
-                     : why.hint,
-        "the source: %s", why.text);
+    return rw_admin_refuse(&m->source, rc,
+                           is_unreached ? "--from gives the source's brokers, and --from-config "
+                                          "FILE its authentication and TLS settings"
+                                        : why.hint,
+                           "the source: %s", why.text);
 }
 
 /* This cluster comes last. So what is done to the source after a promotion, such as emptying it, is

@@ -69,7 +69,7 @@ static struct rw_peer *reach_leader(const struct rw_lane *l, const struct side *
         is_there ? rw_cluster_node(cluster, t->partitions[c->index].leader) : NULL;
     struct rw_peer *p = n ? find_peer(s->peers, n->id) : NULL;
     if (!p || p->failed_us >= l->resumed_us) {
-        rw_client_fail(s->admin->err, RW_E_REFUSED, "no leader answers for it in %s", s->name);
+        rw_client_fail(s->admin->err, RW_E_REFUSED, "no leader responds for it in %s", s->name);
         return NULL;
     }
     struct rw_client_conn *conn = NULL;
@@ -171,7 +171,7 @@ static const char *resume_copy(struct resuming *r, int i)
                                       r->target.starts[i].offset, r->target.ends[i].offset};
     const int64_t start = r->source.starts[i].offset, end = r->source.ends[i].offset;
     if (has.start < 0 || has.end < 0 || start < 0 || end < 0)
-        return "a leader does not tell its offsets";
+        return "a leader does not return its offsets";
     if (!reach_leader(l, &r->target, c))
         return l->target->err->text;
     rw_write_partition_open(&c->to, has.topic, c->index, has.end);

@@ -210,5 +210,5 @@ int rw_mirror_carry_out(struct rw_mirror *m, int planned)
     m->n_last_faults = m->n_faults;
     return rw_cluster_request_us(cluster) > 0
                ? RW_OK
-               : rw_client_fail(m->target.err, RW_E_TIMEOUT, "the time of --timeout is over");
+               : rw_client_fail(m->target.err, RW_E_TIMEOUT, "--timeout has expired");
 }

@@ -83,7 +83,8 @@ void rw_round_store_positions(struct rw_mirror *m, struct rw_round *round)
             continue;
         rc = rw_restore_act(r, i, i + 1);
         if (rc && rc != RW_E_CANCELED && m->target.err->kafka != RW_KERR_FENCED_INSTANCE_ID)
-            rw_restore_fault(&m->once, m->target.err->hint, "the positions of %s do not follow: %s",
+            rw_restore_fault(&m->once, m->target.err->hint,
+                             "the committed offsets of %s are not mirrored: %s",
                              r->plan.actions[i].positions->group, m->target.err->text);
     }
 }

@@ -23,7 +23,7 @@ static bool check_first_batch(struct rw_mirror *m, const struct rw_fetch_partiti
     if (p->kafka_error == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
         rw_restore_fault(&m->once, NULL, "this user needs Read on %s at the source", topic);
     else if (rc < 0 && rc != RW_E_RANGE) /* retention may have moved the start meanwhile */
-        rw_restore_fault(&m->once, "--exclude leaves it out", "%s cannot be copied: %s", topic,
+        rw_restore_fault(&m->once, "skip it with --exclude", "%s cannot be copied: %s", topic,
                          rc == RW_E_UNSUPPORTED ? RW_OLD_FORMAT_TEXT
                          : p->err.code          ? p->err.text
                                                 : rw_code_text(rc));

@@ -89,7 +89,7 @@ static const char *find_movement(struct rw_promotion *p, const struct rw_saved_c
     }
     for (size_t i = 0; text && !*text && i < now->n_positions; i++)
         if (i >= before->n_positions || now->positions[i].offset != before->positions[i].offset)
-            text = rw_arena_printf(p->arena, "the group %s still moves at the source",
+            text = rw_arena_printf(p->arena, "the group %s still commits offsets at the source",
                                    now->positions[i].group);
     return !text ? "the source is still in use" : *text ? text : NULL;
 }
@@ -99,9 +99,9 @@ static const char *find_obstacle(struct rw_promotion *p, const struct rw_mirror 
 {
     const struct rw_copy *laggard = rw_round_find_laggard(m);
     if (m->is_source_gone)
-        return "the source does not answer";
+        return "the source does not respond";
     if (m->n_faults > 0)
-        return "a fault that is named above remains";
+        return "an error reported above persists";
     if (m->stored == m->round)
         return movement;
     const struct rw_copy_progress progress =
@@ -371,6 +371,6 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
     if (m->stored)
         rw_round_store_positions(m, m->stored);
     if (!p->obstacle && m->n_faults > 0)
-        p->obstacle = "the positions could not be checked once more";
+        p->obstacle = "the committed offsets could not be checked again";
     return RW_OK;
 }

@@ -74,10 +74,10 @@ static void tell_absence(struct rw_mirror *m, const struct rw_seen_topic *t)
     if (!rw_str_is(rw_known_moment(t->settings), r->saved.moment)) {
         if (m->promotes ||
             rw_name_list_covers(rw_known_own(t->settings, RW_MIRROR_SOURCE_KEY), rw_str(m->from)))
-            rw_restore_fault(
-                &m->once, "check --from; if its source is lost, promote it with --force",
-                "%s is not mirrored: %s is another cluster than its source, or was made anew", name,
-                m->from);
+            rw_restore_fault(&m->once,
+                             "check --from; if its source is lost, promote it with --force",
+                             "%s is not mirrored: %s is not its source cluster, or was recreated",
+                             name, m->from);
     } else if (rw_admin_topic_is_hidden(&m->source, rw_str(name), &r->arena)) {
         rw_restore_fault(&m->once, "that needs Read and DescribeConfigs on it",
                          "%s is not mirrored: the source hides it from this user", name);
@@ -199,8 +199,8 @@ void rw_round_tell_plan(struct rw_mirror *m)
             tell_absence(m, t);
         else if (rw_seen_has_masks(t))
             rw_admin_tell(&m->target,
-                          "%s: its masks apply to the copy, also to records from before them, and "
-                          "withhold each value that they cannot check",
+                          "%s: its masks apply to the copy, also to records older than the masks, "
+                          "and withhold each value that they cannot check",
                           name);
     }
 }
@@ -226,13 +226,12 @@ void rw_round_tell_stalls(struct rw_mirror *m)
     const struct rw_copy *laggard = m->held ? rw_round_find_laggard(m) : NULL;
     if (laggard)
         rw_admin_tell(&m->target,
-                      "the positions of all groups wait for %s, which may have their output: it is "
-                      "behind, or has an open transaction",
+                      "the committed offsets of all groups wait for %s, which may hold their "
+                      "output: it is behind, or has an open transaction",
                       laggard->topic);
     else if (m->round->lacks_output)
-        rw_admin_tell(&m->target,
-                      "the positions of all groups wait for a topic that is named above as not "
-                      "mirrored, and may have their output");
+        rw_admin_tell(&m->target, "the committed offsets of all groups wait for a topic that is "
+                                  "reported above as not mirrored, and may hold their output");
 }
 
 /* ---- numbers ---- */
@@ -290,14 +289,15 @@ static void put_of_topics(const struct rw_mirror *m, struct rw_buf *out, enum me
 void rw_mirror_put_metrics(const struct rw_mirror *m, struct rw_buf *out)
 {
     put_of_topics(m, out, LAG_MS, "lag_seconds",
-                  "The copy has all that was committed so long ago.");
+                  "Age of the latest time up to which the copy has all committed records.");
     put_of_topics(m, out, LAG_OFFSETS, "lag_offsets", "Offsets of the source that the copy lacks.");
     put_of_topics(m, out, SKIPPED, "skipped_offsets_total",
                   "Offsets that the source deleted before they were copied.");
-    put_of_topics(m, out, STOPPED, "stopped_partitions", "Partitions that cannot be continued.");
-    put_single(out, "positions_age_seconds", "The groups' positions are those of so long ago.",
+    put_of_topics(m, out, STOPPED, "stopped_partitions",
+                  "Partitions whose mirroring cannot continue.");
+    put_single(out, "positions_age_seconds", "Age of the mirrored committed offsets of groups.",
                (double)(rw_mirror_now_ms(m) - m->positions_ms) / 1000);
-    put_single(out, "faults", "Things that failed in the last round; the output names them.",
+    put_single(out, "faults", "Errors in the last round; the mirror's output lists them.",
                m->n_last_faults);
     put_single(out, "copied_bytes_total", "Bytes of records that were read from the source.",
                (double)rw_mirror_totals(m).bytes);

@@ -53,7 +53,7 @@ static int merge(struct rw_mirror *m, const struct rw_seen_topic *t, bool is_dry
     /* A cluster that has clients of its own keeps its levels and modes. */
     struct rw_schema_merge merging = {
         &m->target, rw_mirror_tell_fault, "the source",
-        "with --no-schemas the records are mirrored, and are read by this registry's schemas",
+        "with --no-schemas the records are mirrored, and are decoded with this registry's schemas",
         .updates = m->args.n_topics == 0 && !m->round->has_promoted};
     int rc = read_schemas(&m->source, t, &all);
     /* The source goes on giving ids, so this registry has to give others. */
@@ -76,18 +76,19 @@ int rw_round_add_schemas(struct rw_mirror *m, bool is_dry)
     if (!t)
         return RW_OK;
     if (t->error || t->n_partitions == 0 || t->starts->offset < 0 || t->ends->offset < 0)
-        return rw_admin_refuse(&m->source, RW_E_AGAIN, "--no-schemas goes on without the schemas",
+        return rw_admin_refuse(&m->source, RW_E_AGAIN, "--no-schemas continues without the schemas",
                                "the source does not describe " RW_SCHEMAS_TOPIC ": %s",
                                t->error ? rw_kerr_name(t->error) : "it has no leader");
     if (!go_through_writer(m->round)) {
-        rw_admin_tell(&m->target, "another registry's schemas follow only if " RW_SCHEMAS_TOPIC
-                                  " is among the topics");
+        rw_admin_tell(&m->target,
+                      "another registry's schemas are mirrored only if " RW_SCHEMAS_TOPIC
+                      " is among the topics");
         return RW_OK;
     }
     const int rc = t->ends->offset == m->schemas_end ? RW_OK : merge(m, t, is_dry);
     if (!rc && !is_dry)
         m->schemas_end = t->ends->offset;
     if (rc && !m->target.err->hint[0])
-        rw_client_hint(m->target.err, "--no-schemas goes on without the schemas");
+        rw_client_hint(m->target.err, "--no-schemas continues without the schemas");
     return rc;
 }

@@ -83,7 +83,7 @@ static int trim_at(struct rw_mirror *m, int32_t leader, struct rw_arena *scratch
     }
     return n == 0 ? RW_OK
                   : rw_admin_demand(&m->target, leader, rw_build_delete_records(scratch, list, n),
-                                    "moving the start of a copy", NULL);
+                                    "advancing the start offset of a copy", NULL);
 }
 
 void rw_followed_trim(struct rw_mirror *m)

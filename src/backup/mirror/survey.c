@@ -132,10 +132,9 @@ int rw_round_survey(struct rw_mirror *m)
 {
     struct rw_restore *r = &m->round->restore;
     if (are_one_cluster(m))
-        return rw_admin_refuse(
-            &m->target, RW_E_INVAL,
-            "--brokers names the cluster that gets the copy, and --from its source",
-            "the source is this same cluster");
+        return rw_admin_refuse(&m->target, RW_E_INVAL,
+                               "--brokers gives the target cluster, and --from the source cluster",
+                               "the source is this same cluster");
     r->topics = rw_restore_array(r, r->saved.n_topics, sizeof(*r->topics));
     r->present = (struct rw_present_cluster){
         rw_mirror_now_ms(m), m->target.cluster->n_nodes, m->brokers.present.has_cold_storage,

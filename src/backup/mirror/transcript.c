@@ -16,16 +16,16 @@ const char *rw_mirror_stop_text(enum rw_mirror_stop stop)
 {
     static const char *const texts[] = {
         [RW_MIRROR_GOES_ON] = "",
-        [RW_MIRROR_TRUNCATED] = "the source was truncated or made anew, and ends before the copy",
+        [RW_MIRROR_TRUNCATED] = "the source was truncated or recreated, and ends before the copy",
         [RW_MIRROR_DIVERGED] =
-            "the source was truncated or made anew, and has other records than the copy",
+            "the source was truncated or recreated, and has other records than the copy",
         [RW_MIRROR_OVERTAKEN] = "retention has overtaken the mirror: the source has deleted "
                                 "records that the copy lacks",
         [RW_MIRROR_MISSED_TOMBSTONES] =
-            "the mirror was away or behind for longer than the source keeps its tombstones "
+            "the mirror was down or behind for longer than the source keeps its tombstones "
             "(delete.retention.ms), so the copy may have keys that were deleted",
         [RW_MIRROR_OLD_FORMAT] = RW_OLD_FORMAT_TEXT,
-        [RW_MIRROR_DAMAGED] = "the source's next batch is damaged"};
+        [RW_MIRROR_DAMAGED] = "the source's next batch is corrupt"};
     return texts[stop];
 }
 

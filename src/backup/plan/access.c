@@ -119,7 +119,7 @@ static void add_quotas(struct rw_planning *p)
             n_differing += has->quotas[k].value != had->quotas[i].value;
     }
     if (n_differing > 0)
-        rw_planning_warn(p, "%zu quotas have other values in this cluster, and keep them",
+        rw_planning_warn(p, "%zu quotas have different values in this cluster, and are not changed",
                          n_differing);
 }
 

@@ -87,17 +87,18 @@ static void join_group(struct rw_planning *p, struct rw_saved_cluster *later, si
         }
     }
     if (goes_back)
-        rw_planning_warn(p,
-                         "the group %s gets the backup's positions and reads later records again, "
-                         "because topics such as %s are only as new as the backup; --no-groups "
-                         "takes the bucket's, and --point-in-time avoids duplicate output",
-                         later->positions[first].group, older_topic);
+        rw_planning_warn(
+            p,
+            "the group %s gets the backup's committed offsets and reads later records again, "
+            "because topics such as %s are only as new as the backup; --no-groups uses the "
+            "bucket's offsets, and --point-in-time avoids duplicate output",
+            later->positions[first].group, older_topic);
     if (stays_ahead)
-        rw_planning_warn(p,
-                         "the group %s gets positions from the bucket, but topics such as %s are "
-                         "only as new as the backup: if it writes to one, move it back with "
-                         "rollway group reset",
-                         later->positions[first].group, older_topic);
+        rw_planning_warn(
+            p,
+            "the group %s gets committed offsets from the bucket, but topics such as %s are only "
+            "as new as the backup: if it writes to one, rewind it with rollway group reset",
+            later->positions[first].group, older_topic);
 }
 
 /* The bucket knows nothing of a job whose input is not tiered, but may have its output. */
@@ -108,11 +109,11 @@ static void warn_if_behind(struct rw_planning *p, const struct rw_saved_cluster 
         const struct rw_saved_position *at = &p->saved->positions[i];
         const char *topic = p->saved->topics[at->topic].name;
         if (at->is_queue || !rw_saved_topic(later, topic)) {
-            rw_planning_warn(
-                p,
-                "the group %s gets the backup's positions in %s, but tiered topics are "
-                "newer: if it writes to one, it may repeat its output; --point-in-time avoids that",
-                at->group, topic);
+            rw_planning_warn(p,
+                             "the group %s gets the backup's committed offsets in %s, but tiered "
+                             "topics are newer: if it writes to one, it may duplicate its output; "
+                             "--point-in-time avoids that",
+                             at->group, topic);
             return;
         }
     }
@@ -133,8 +134,8 @@ static void join_topic(struct rw_planning *p, struct rw_saved_topic *was,
         return;
     was->successor = namesake;
     rw_planning_warn(p,
-                     "%s was made anew after the backup, and the bucket's later topic is taken; "
-                     "--suffix restores the earlier one",
+                     "%s was recreated after the backup, so the newer topic in the bucket is "
+                     "restored; --suffix restores the earlier one",
                      was->name);
 }
 
@@ -195,8 +196,8 @@ static void warn_of_repeats(struct rw_planning *p)
         if (t->was->completed_from || p->present->other_topic) {
             rw_planning_warn(
                 p,
-                "tiered topics such as %s may be newer than the others: a job that "
-                "writes to one, and reads a topic that is not tiered, repeats its output",
+                "tiered topics such as %s may be newer than the others: a job that writes to one, "
+                "and reads a topic that is not tiered, duplicates its output",
                 t->is->name);
             return;
         }
@@ -225,7 +226,7 @@ static void add_repairs(struct rw_planning *p)
             continue;
         if (t)
             t->is_repaired = true;
-        rw_planning_warn(p, "%s-%d is damaged on broker %d, and is to be repaired from the backup",
+        rw_planning_warn(p, "%s-%d is corrupt on broker %d, and will be repaired from the backup",
                          d->topic, d->partition, d->broker);
         rw_planning_act(p, (struct rw_action){RW_DO_REPAIR, .damaged = d});
     }

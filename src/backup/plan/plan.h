@@ -8,7 +8,7 @@
 /* Is added to the name of an audit topic, as often as it takes to get one that was not saved. */
 #define RW_RESTORED_AUDIT_SUFFIX ".restored"
 
-#define RW_REPLACE_HINT "--replace restores it, and keeps the present records in another topic"
+#define RW_REPLACE_HINT "--replace restores it, and keeps the current records in another topic"
 
 struct rw_restore_args {
     const char *const *topics; /* n_topics 0: all */

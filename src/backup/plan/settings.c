@@ -196,8 +196,9 @@ static void close_topic(struct rw_planning *p, struct rw_planned_topic *t,
     rw_uuid_format(id_there, id);
     if (rw_str_is(largest, "0"))
         rw_planning_warn(p,
-                         "%s was saved with " RW_CLOSING_KEY "=0, and will take no writes. If it "
-                         "was being restored then, an earlier generation has more of it",
+                         "%s was saved with " RW_CLOSING_KEY
+                         "=0, and will reject writes. If it was being restored then, an earlier "
+                         "generation has more of it",
                          t->is->name);
     set_state(p, &t->gets, RW_STR_LIT("0"), largest.p ? largest : RW_STR_LIT(RW_RESTORE_INHERITS));
     rw_planning_set(p, &t->gets, RW_STR_LIT(RW_RESTORE_ORIGIN_KEY),
@@ -273,8 +274,7 @@ static void begin_mirroring(struct rw_planning *p, struct rw_planned_topic *t)
      */
     const int64_t current_ms = rw_max(p->saved->time_ms, rw_known_current_ms(t->was->settings) + 1);
     if (t->is->exists) {
-        rw_planning_warn(p, "%s exists here, and takes no more writes until it is promoted",
-                         t->is->name);
+        rw_planning_warn(p, "%s exists here, and rejects writes until it is promoted", t->is->name);
         follow_all(p, t);
     } else {
         offer_all(p, t);
@@ -326,8 +326,8 @@ static void keep_restoring(struct rw_planning *p, struct rw_planned_topic *t)
         t->gets.n_marks += value.p != NULL;
     }
     rw_planning_warn(p,
-                     "%s was being restored, and takes no writes until rollway cluster %s "
-                     "has finished that",
+                     "%s was being restored, and rejects writes until rollway cluster %s has "
+                     "finished the restore",
                      t->is->name, rw_known_are_mirroring(t->was->settings) ? "promote" : "restore");
 }
 
@@ -339,7 +339,7 @@ static void raise_retention(struct rw_planning *p, struct rw_planned_topic *t)
         const struct rw_known_setting *here = find_present(p, t, rw_str(retention_keys[i]));
         const struct rw_str had = rw_saved_setting(p->saved, t->was, retention_keys[i]);
         if (here && rw_retention_is_longer(had, here->value))
-            give_and_tell(p, t, here->key, had, "as it had in the end");
+            give_and_tell(p, t, here->key, had, "its last value in the old cluster");
     }
 }
 

@@ -134,7 +134,7 @@ static const char *objection_to_new(const struct rw_planning *p, const struct rw
     if (t->replicas < t->was->replicas && !p->args->replicas && !p->args->accepts_fewer_replicas)
         return "it had more replicas than there are brokers; see --replicas";
     if (rw_saved_lacks_cold(t->was) && !p->present->has_cold_storage && !p->args->no_cold)
-        return "its older records are only in cold storage, and the cluster has none; see "
+        return "its older records are only in tiered storage, and the cluster has none; see "
                "--no-cold";
     return NULL;
 }
@@ -160,7 +160,7 @@ static void choose_for_copying(struct rw_planning *p, struct rw_planned_topic *t
               : is_unfinished(t->was, t->is) ? RW_TOPIC_CONTINUED
                                              : RW_TOPIC_KEPT;
     if (t->fate == RW_TOPIC_KEPT && takes_no_writes(t->is))
-        rw_planning_warn(p, "%s keeps its " RW_CLOSING_KEY "=0, and takes no writes", t->is->name);
+        rw_planning_warn(p, "%s keeps its " RW_CLOSING_KEY "=0, and rejects writes", t->is->name);
     if (t->why && !t->is->exists)
         t->replicas = t->was->replicas;
     for (int32_t i = 0; !t->why && i < t->was->n_partitions; i++) {
@@ -244,15 +244,15 @@ static const char *objection_to_mirroring(const struct rw_planning *p,
     if (is_mirrored_back(t->was, t->is))
         return "the source mirrors it from this cluster, and has not promoted it";
     if (!t->is->exists && t->replicas > p->present->n_brokers)
-        return "--replicas is more than there are brokers";
+        return "--replicas exceeds the number of brokers";
     if (!t->is->exists)
         return objection_to_new(p, t);
     if (!rw_known_are_mirroring(here) && t->is->match != RW_MATCH_SAME)
         return "the cluster has a topic of that name with other records";
     if (rw_known_are_mirroring(here) && !rw_str_is(rw_known_moment(here), p->saved->moment))
-        return "it is the copy of another cluster's topic, or the source was made anew";
+        return "it is the copy of another cluster's topic, or the source was recreated";
     if (rw_known_are_mirroring(here) && had_id && !rw_topic_is_of_moment(p->saved, t->was, t->is))
-        return "the source's topic was made anew";
+        return "the source's topic was recreated";
     return t->is->n_partitions > t->was->n_partitions
                ? "the cluster has a topic of that name with more partitions"
                : NULL;
@@ -303,14 +303,13 @@ static void choose_for_taking_up(struct rw_planning *p, struct rw_planned_topic 
         return;
     }
     if (!rw_objects_starts_fit(t->was))
-        refuse_all(
-            p, RW_E_TOO_BIG,
-            rw_planning_text(p,
-                             "%s (%s) has more partitions without records than " RW_STARTS_KEY
-                             " can hold the offsets of",
-                             is->name, id),
-            "name the other topics, and create this one with " RW_SOURCE_KEY
-            " set to its old id; its empty partitions then begin at offset 0");
+        refuse_all(p, RW_E_TOO_BIG,
+                   rw_planning_text(p,
+                                    "%s (%s) has too many empty partitions to store their start "
+                                    "offsets in " RW_STARTS_KEY,
+                                    is->name, id),
+                   "name the other topics, and create this one with " RW_SOURCE_KEY
+                   " set to its old id; its empty partitions then begin at offset 0");
     else if (is->exists && !rw_str_eq(rw_known_own(is->settings, RW_SOURCE_KEY), sources))
         refuse_all(
             p, RW_E_EXISTS, rw_planning_text(p, "this cluster has another topic %s", is->name),
@@ -320,8 +319,8 @@ static void choose_for_taking_up(struct rw_planning *p, struct rw_planned_topic 
     else if (is->n_partitions > 0 && is->n_partitions < t->was->n_partitions)
         refuse_all(
             p, RW_E_EXISTS,
-            rw_planning_text(
-                p, "%s has got more partitions in the old cluster since it was restored", is->name),
+            rw_planning_text(p, "%s has gained partitions in the old cluster since it was restored",
+                             is->name),
             "delete it here and restore it again; or name the topics to restore");
 }
 
@@ -343,7 +342,7 @@ void rw_planning_choose_fate(struct rw_planning *p, struct rw_planned_topic *t)
         choose_for_taking_up(p, t);
     if (t->fate == RW_TOPIC_CREATED && t->is->is_replaced)
         rw_planning_warn(
-            p, "the present %s will be deleted, after its records are copied to another topic",
+            p, "the current %s will be deleted, after its records are copied to another topic",
             t->is->name);
     if (t->fate == RW_TOPIC_CREATED && t->replicas < t->was->replicas)
         rw_planning_warn(p,
@@ -357,7 +356,7 @@ void rw_planning_choose_fate(struct rw_planning *p, struct rw_planned_topic *t)
                          "alter %s --replicas %d",
                          t->is->name, t->replicas, wanted, t->is->name, wanted);
     if (rw_topic_is_renamed(t->was, t->is) && !p->args->suffix)
-        rw_planning_warn(p,
-                         "%s comes back as %s, because this cluster writes its own audit log there",
-                         t->was->name, t->is->name);
+        rw_planning_warn(
+            p, "%s is restored as %s, because this cluster writes its own audit log there",
+            t->was->name, t->is->name);
 }

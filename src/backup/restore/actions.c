@@ -18,8 +18,9 @@ static int forgo_acls(struct rw_admin *a, const struct rw_action *action)
 {
     for (size_t i = 0; i < action->n; i++)
         if (action->acls[i].permission == RW_ACL_DENY)
-            return rw_client_fail_kafka(a->err, RW_KERR_CLUSTER_AUTHORIZATION_FAILED, NULL, 0,
-                                        "giving the copy its original's denials (see --no-acls)");
+            return rw_client_fail_kafka(
+                a->err, RW_KERR_CLUSTER_AUTHORIZATION_FAILED, NULL, 0,
+                "applying the original topic's DENY rules to the copy (see --no-acls)");
     rw_admin_tell(
         a, "the copy gets no ACLs, because that needs Alter on the cluster; check who may read it");
     return RW_OK;
@@ -62,10 +63,11 @@ static int check_user(struct rw_restore *r, const struct rw_user_scram_credentia
         if (rc || rw_saved_keys_are_same(u, wanted))
             return rc;
         if (u || !rw_retry_again(&retry))
-            return rw_admin_refuse(r->caller->admin, RW_E_BROKER,
-                                   "set that user's password anew, and go on with --no-users",
-                                   "the controller has not stored the keys of %.*s as they were",
-                                   wanted->name.n, wanted->name.p);
+            return rw_admin_refuse(
+                r->caller->admin, RW_E_BROKER,
+                "set that user's password again, and continue with --no-users",
+                "the controller did not store the SCRAM credentials of %.*s unchanged",
+                wanted->name.n, wanted->name.p);
     }
 }
 
@@ -221,8 +223,8 @@ static int copy_records(struct rw_restore *r, size_t topic, struct rw_arena *are
     rw_restore_fault(r->caller,
                      rw_topic_is_replaceable(t->was, t->is)
                          ? RW_REPLACE_HINT
-                         : "delete that one, or restore beside it with --suffix",
-                     "%s is not restored: a producer has given it other records meanwhile",
+                         : "delete that topic, or restore under another name with --suffix",
+                     "%s is not restored: a producer has written other records to it meanwhile",
                      t->is->name);
     return undo_closing(r, t, arena);
 }
@@ -245,8 +247,8 @@ static void warn_of_other_topics(const struct rw_restore *r, const char *group)
 {
     if (!r->source && !r->is_newer && r->present.other_topic)
         rw_admin_tell(r->caller->admin,
-                      "the group %s gets positions from the bucket, but topics such as %s may be "
-                      "older: if it writes to one, move it back with rollway group reset",
+                      "the group %s gets committed offsets from the bucket, but topics such as %s "
+                      "may be older: if it writes to one, rewind it with rollway group reset",
                       group, r->present.other_topic);
 }
 
@@ -258,8 +260,8 @@ static bool goes_back(const struct rw_restore *r, const struct rw_saved_position
     if (p->trend != RW_POSITION_STANDS || !rw_described_subscribes(here))
         return p->trend != RW_POSITION_ADVANCES;
     rw_admin_tell(r->caller->admin,
-                  "warning: the group %s has had members here, and stays further in %s than it is "
-                  "at the source; rollway group reset moves it back",
+                  "warning: the group %s has had members here, and its committed offset in %s "
+                  "stays ahead of the source's; rollway group reset rewinds it",
                   p->group, r->saved.topics[p->topic].name);
     return false;
 }
@@ -311,7 +313,8 @@ static int set_positions(struct rw_restore *r, const struct rw_action *action,
     rw_restore_fault(r->caller,
                      r->source ? "stop its members and run the command again, or give --no-groups"
                                : "stop its members and run the command again",
-                     "the positions of %s: %s", action->positions->group, rw_restore_err(r)->text);
+                     "the committed offsets of %s: %s", action->positions->group,
+                     rw_restore_err(r)->text);
     for (size_t i = 0; i < action->n; i++)
         r->topics[action->positions[i].topic].lacks_positions = true;
     return RW_OK;
@@ -384,7 +387,7 @@ int rw_restore_act(struct rw_restore *r, size_t first, size_t end)
     if (!rc && last_opened)
         rw_restore_await_opening(a, last_opened, &arena);
     if (n_closed > 0 && (rc || r->source)) /* the generation opens those of the bucket */
-        rw_admin_tell(a, "unfinished topics take no writes; the same command goes on from here");
+        rw_admin_tell(a, "unfinished topics reject writes; run the same command again to resume");
     rw_arena_deinit(&arena);
     return rc;
 }

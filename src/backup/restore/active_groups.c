@@ -97,7 +97,7 @@ int rw_restore_check_groups(struct rw_restore *r)
     else if (rc > NO_CONFLICT)
         rw_admin_tell(a,
                       "warning: these groups have members: %s; stop their consumers, or their "
-                      "committed offsets are not restored and unfinished topics take no writes",
+                      "committed offsets are not restored and unfinished topics reject writes",
                       rw_buf_cstr(&names));
     rw_buf_deinit(&names);
     rw_arena_deinit(&arena);

@@ -68,10 +68,10 @@ static bool restore_group(struct rw_restore *r, const struct rw_alert_record *re
         return true;
     const struct rw_str why = rc ? rw_str(rw_code_text(rc))
                                  : (struct rw_str){(const char *)out->body.p, (int32_t)out->body.n};
-    rw_restore_fault(r->caller,
-                     "that takes ClusterAction on the cluster, and brokers that have alert rules",
-                     "the alert rules of %.*s are not restored: %.*s", record->key.group.n,
-                     record->key.group.p, why.n, why.p);
+    rw_restore_fault(
+        r->caller, "that needs ClusterAction on the cluster, and brokers that support alert rules",
+        "the alert rules of %.*s are not restored: %.*s", record->key.group.n, record->key.group.p,
+        why.n, why.p);
     return false;
 }
 
@@ -91,7 +91,6 @@ int rw_restore_add_alert_rules(struct rw_restore *r)
         n += records.at[i].type == RW_RECORD_OF_GROUP;
     }
     if (fine && n > 0)
-        rw_admin_tell(r->caller->admin,
-                      "alert rules are back; a group that the cluster had was kept");
+        rw_admin_tell(r->caller->admin, "alert rules are restored; existing rule groups were kept");
     return RW_OK;
 }

@@ -24,7 +24,7 @@ static int judge_failure(struct rw_restore *r, const struct rw_partition_copy *p
         return rw_restore_unreadable(r->caller, p->unreadable, rc);
     rw_restore_fault(
         r->caller, "rollway backup verify shows which generations are whole",
-        "%s is not restored, and takes no writes: %s is damaged or missing in the backup",
+        "%s is not restored, and rejects writes: %s is corrupt or missing in the backup",
         r->plan.topics[p->topic->index].is->name, p->unreadable);
     r->caller->has_damage = r->topics[p->topic->index].lacks_records = true;
     return RW_OK;
@@ -38,9 +38,9 @@ static void add_outcome(struct rw_restore *r, const struct rw_partition_copy *p)
     if (p->outcome.lacks_records && !p->outcome.is_overtaken)
         rw_restore_fault(r->caller,
                          "delete the topic, and give the brokers the old cluster's bucket and "
-                         "prefix; or go on without these records with --no-cold",
+                         "prefix; or continue without these records with --no-cold",
                          "%s: the offsets from %" PRId64 " to below %" PRId64
-                         " are neither in the backup nor in cold storage",
+                         " are neither in the backup nor in tiered storage",
                          was->log->name, rw_max(was->start, t->is->ends[p->partition]),
                          was->first_held);
     sum->withheld += p->outcome.withheld;
@@ -75,13 +75,13 @@ static void release_topic(struct rw_restore *r, struct rw_topic_copy *t, int cod
                       name, unsaved);
     if (outcome->withheld)
         rw_restore_fault(r->caller,
-                         "the backup has them as they were, and a generation from before the masks "
-                         "restores them whole",
+                         "the backup has the original records; a generation older than the masks "
+                         "restores them unchanged",
                          "%s: its masks withheld %" PRId64 " of the restored records; the "
                          "value is ***, and the header " RW_MASK_WITHHELD_HEADER " says why",
                          name, outcome->withheld);
     else if (!code && unsaved < 0 && !outcome->lacks_records && r->caller->tell_progress)
-        rw_admin_tell(r->caller->admin, "%s: its records are back", name);
+        rw_admin_tell(r->caller->admin, "%s: its records are restored", name);
     rw_restore_masking_close(&t->masking);
 }
 

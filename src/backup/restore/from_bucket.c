@@ -136,15 +136,14 @@ static int load_latest(struct rw_restore *r)
                                    "rollway cold restore --list shows them; choose one with --from",
                                    "%zu clusters have written to the bucket at the same time", n);
         if (n > 1)
-            rw_admin_tell(
-                a,
-                "%zu clusters have written to the bucket, one after the other. The last is "
-                "taken; if that was a drill, see --list and --from.",
-                n);
+            rw_admin_tell(a,
+                          "%zu clusters have written to the bucket, one after the other. The last "
+                          "one is used; if that was a drill, see --list and --from.",
+                          n);
         const int rc = rw_bucket_state_load(a, latest->newest.life, &r->arena, &r->state);
         if (rc || n == 1 || r->state.is.n_topics > 0)
             return rc;
-        rw_admin_tell(a, "it had no tiered topic in the end, and is passed over");
+        rw_admin_tell(a, "its last state has no tiered topic, so it is skipped");
         const struct rw_cold_life passed = *latest;
         all[latest - all] = all[n - 1];
         all[n - 1] = passed;
@@ -161,7 +160,7 @@ static int check_topics(struct rw_restore *r)
     if (r->saved.n_topics == 0)
         return rw_admin_refuse(r->caller->admin, RW_E_NOT_FOUND,
                                "rollway cold restore --list shows others",
-                               "that cluster had no tiered topic in the end");
+                               "that cluster had no tiered topic in its last state");
     return RW_OK;
 }
 
@@ -176,7 +175,7 @@ int rw_restore_load_bucket(struct rw_restore *r, const char *from)
                               (r->lives.n == 0 || (r->args.takes_over && !from));
     if (lacks_origin && r->args.is_forced) {
         rw_admin_tell(r->caller->admin,
-                      RW_BUCKET_LACKS_ORIGIN ", so its topics go on from where the backup ends");
+                      RW_BUCKET_LACKS_ORIGIN ", so its topics continue from where the backup ends");
         r->args.no_schemas = true;
         return RW_OK;
     }
@@ -248,7 +247,7 @@ int rw_restore_load_newer(struct rw_restore *r)
             &r->arena);
     rc = rc ? rc : load_related(newer, life->id);
     if (!rc && newer->saved.n_topics == 0) {
-        rw_admin_tell(r->caller->admin, "cold storage has nothing newer of these topics");
+        rw_admin_tell(r->caller->admin, "tiered storage has no newer records of these topics");
         rw_arena_deinit(&newer->arena);
         r->newer = NULL;
     }

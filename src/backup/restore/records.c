@@ -102,8 +102,8 @@ static int check_end(struct filling *f, struct partition *p, int64_t end)
     const int rc = end == compared ? RW_OK : rw_restore_compare(f->restore, range, &match);
     if (rc || match != RW_MATCH_OTHER)
         return rc;
-    return rw_admin_refuse(f->admin, RW_E_EXISTS, "delete the topic, and keep its producers away",
-                           "it has got other records than the backup's");
+    return rw_admin_refuse(f->admin, RW_E_EXISTS, "delete the topic, and stop its producers",
+                           "it has received records that are not from the backup");
 }
 
 /* A producer may have come between the plan and the closing, in any partition. */
@@ -217,7 +217,7 @@ static int trim_starts(struct filling *f, struct partition *first)
             rows[n++] = (struct rw_admin_partition){rw_str(f->name), p->index, .offset = p->start};
     const int rc =
         rw_admin_demand(f->admin, first->out.leader, rw_build_delete_records(&f->scratch, rows, n),
-                        "moving its start", NULL);
+                        "advancing its start offset", NULL);
     if (rc == RW_E_CANCELED)
         return rc;
     if (rc && err->kafka != RW_KERR_POLICY_VIOLATION) {

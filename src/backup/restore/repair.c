@@ -28,7 +28,7 @@ static int add_damaged(struct rw_restore *r, int32_t broker,
     for (int32_t i = 0; i < t->n_partitions; i++) {
         if (t->partitions[i].is_damaged && !saved && r->args.only_repairs)
             rw_restore_fault(r->caller, NULL,
-                             "%.*s-%d stays damaged on broker %d: the generation lacks that topic",
+                             "%.*s-%d stays corrupt on broker %d: the generation lacks that topic",
                              t->name.n, t->name.p, t->partitions[i].partition_index, broker);
         if (!t->partitions[i].is_damaged || !saved)
             continue;
@@ -53,7 +53,7 @@ static int survey_broker(struct rw_restore *r, int32_t broker, struct rw_arena *
         rc = rw_client_fail_kafka(a->err, m->error_code, NULL, 0, "describing its logs");
     if (rc && rc != RW_E_CANCELED) {
         r->caller->is_partial |= r->args.only_repairs;
-        rw_admin_tell(a, "any damage on broker %d is not repaired: %s", broker, a->err->text);
+        rw_admin_tell(a, "any corruption on broker %d is not repaired: %s", broker, a->err->text);
         return RW_OK;
     }
     for (int32_t i = 0; !rc && i < m->n_results; i++)
@@ -192,13 +192,14 @@ static int offer(struct offering *o, int64_t id, int64_t *wanted, int64_t *left)
     if (rc)
         return rc;
     if (m->n_responses != 1 || m->responses->n_partition_responses != 1)
-        return rw_client_fail(a->err, RW_E_BROKER, "the answer names no partition");
+        return rw_client_fail(a->err, RW_E_BROKER, "the response contains no partition");
     const struct rw_produce_response_partition *said = m->responses->partition_responses;
     if (said->error_code == RW_KERR_POLICY_VIOLATION && said->error_message.n > 0)
         return rw_client_fail(a->err, RW_E_BROKER, "%.*s", said->error_message.n,
                               said->error_message.p);
     if (said->error_code)
-        return rw_client_fail_kafka(a->err, said->error_code, NULL, 0, "offering the backup");
+        return rw_client_fail_kafka(a->err, said->error_code, NULL, 0,
+                                    "sending the backup's records");
     *wanted = said->base_offset;
     *left = m->damaged_offsets;
     return RW_OK;
@@ -222,7 +223,7 @@ static int offer_until_settled(struct offering *o)
         if (wanted >= 0)
             retry.pauses = 0;
         else if (!rw_retry_again(&retry))
-            return rw_client_fail(err, retry.code, "the repair has not ended: %s",
+            return rw_client_fail(err, retry.code, "the repair has not finished: %s",
                                   rw_code_text(retry.code));
     }
 }
@@ -241,7 +242,7 @@ static int repair(struct offering *o)
     const struct rw_topic *there = rw_restore_find_topic(o->restore, o->replica->topic);
     if (!there || !rw_uuid_eq(there->id, o->topic_id))
         return rw_client_fail(err, RW_E_EXISTS,
-                              "the topic was made anew, or restored from another source");
+                              "the topic was recreated, or restored from another source");
     if (!o->log || rw_generation_dir_of(&o->restore->source->generation, o->log, &o->dir))
         return rw_client_fail(err, RW_E_NOT_FOUND, "the backup has none of its records");
     const int rc = offer_until_settled(o);
@@ -270,8 +271,8 @@ int rw_restore_repair(struct rw_restore *r, const struct rw_damaged_replica *d)
             r->caller,
             rc == RW_E_AUTH
                 ? "a repair needs ClusterAction, and Write on the topic"
-                : "`rollway cluster health` names the offsets; --suffix restores a copy",
-            "%s stays damaged on broker %d: %s", name, d->broker, rw_restore_err(r)->text);
+                : "`rollway cluster health` lists the offsets; --suffix restores a copy",
+            "%s stays corrupt on broker %d: %s", name, d->broker, rw_restore_err(r)->text);
     else
         rw_admin_tell(r->caller->admin, "%s is repaired on broker %d", name, d->broker);
     return RW_OK;

@@ -47,7 +47,7 @@ int rw_restore_prepare(struct rw_restore *r)
     if (r->newer->plan.refusal.code)
         rw_admin_tell(
             r->caller->admin,
-            "the bucket may have newer records than the backup; --no-cold goes on without them");
+            "the bucket may have newer records than the backup; --no-cold continues without them");
     if (r->has_other_registry && r->newer->schemas_highest_id > r->schemas_highest_id)
         rw_admin_tell(
             r->caller->admin,

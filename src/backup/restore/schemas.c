@@ -27,14 +27,13 @@ _Static_assert((int)RW_SCHEMA_ID_LEAP >= (int)RW_VERSIONS_MAX,
 
 static struct rw_schema_merge begin_merge(struct rw_restore *r)
 {
-    return (struct rw_schema_merge){
-        r->caller->admin,
-        r->caller->tell_fault,
-        r->source ? "the backup" : "the bucket",
-        "restore into another cluster; with --no-schemas the records come "
-        "back, and are read by this registry's schemas",
-        .displaces = true,
-        .is_beside = r->args.suffix != NULL};
+    return (struct rw_schema_merge){r->caller->admin,
+                                    r->caller->tell_fault,
+                                    r->source ? "the backup" : "the bucket",
+                                    "restore into another cluster; with --no-schemas the records "
+                                    "are restored, and are decoded with this registry's schemas",
+                                    .displaces = true,
+                                    .is_beside = r->args.suffix != NULL};
 }
 
 /* ---- those that named topics need ---- */
@@ -126,8 +125,7 @@ static int compare_with_other(struct rw_restore *r, enum writer writer, bool com
     const size_t n_doubtful = can_tell ? m.lacking.n_versions : r->schemas.n_versions;
     if (r->source->later_schema_id > r->schemas_highest_id)
         rw_admin_tell(
-            m.admin,
-            "later generations have schema ids up to %d, which another registry may give again",
+            m.admin, "later generations have schema ids up to %d, which another registry may reuse",
             r->source->later_schema_id);
     if (!rc && !comes_as_topic && n_doubtful > 0)
         rw_admin_tell(m.admin,
@@ -148,7 +146,7 @@ int rw_restore_load_schemas(struct rw_restore *r)
     int rc =
         r->args.no_schemas ? RW_OK : rw_backup_read_schemas(&r->source->generation, &r->schemas);
     if (rc) {
-        rw_admin_tell(r->caller->admin, "--no-schemas goes on without the schemas");
+        rw_admin_tell(r->caller->admin, "--no-schemas continues without the schemas");
         return rw_restore_unreadable(r->caller, RW_BACKUP_SCHEMAS_LOG, rc);
     }
     r->schemas_highest_id = r->schemas.highest_id;

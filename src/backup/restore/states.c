@@ -18,7 +18,7 @@ static int ask_broker(struct rw_admin *a, struct rw_uuid life, struct rw_arena *
             return rc;
         const struct rw_str why = m->cold_error_message;
         if (m->cold_error_code < 0)
-            return rw_client_fail(a->err, RW_E_UNSUPPORTED, "this broker has no cold storage");
+            return rw_client_fail(a->err, RW_E_UNSUPPORTED, "this broker has no tiered storage");
         if (m->cold_error_code != RW_KERR_KAFKA_STORAGE_ERROR)
             return rw_client_fail_kafka(a->err, m->cold_error_code, why.p, why.n, "the bucket");
         if (attempt == TRIES)
@@ -74,9 +74,9 @@ int rw_bucket_state_load(struct rw_admin *a, struct rw_uuid life, struct rw_aren
     if (rc == RW_E_UNSUPPORTED)
         return rw_client_fail(a->err, rc, "a newer Rollway has written %s", key);
     if (rc == RW_E_CORRUPT)
-        return rw_admin_refuse(
-            a, rc, "remove that object from the bucket, and the state before it is taken",
-            "%s is damaged", key);
+        return rw_admin_refuse(a, rc,
+                               "remove that object from the bucket to use the previous state",
+                               "%s is corrupt", key);
     if (rc)
         return rw_client_no_memory(a->err);
     *ret_state = s;
@@ -117,6 +117,6 @@ int rw_bucket_fail_without_state(struct rw_admin *a, const struct rw_bucket_live
     return rw_admin_refuse(a, RW_E_NOT_FOUND,
                            "give the brokers the rollway.cold.bucket and rollway.cold.prefix of "
                            "the lost cluster. A partition of this cluster whose replicas are all "
-                           "lost needs no restore: it takes up its objects when it gets a leader",
+                           "lost needs no restore: it reloads its objects when it gets a leader",
                            "the bucket has no state of another cluster");
 }

@@ -74,7 +74,7 @@ static int check_gone(struct rw_restore *r, const struct rw_bucket_state *state)
     char last[RW_TIME_SIZE], overdue[RW_TIME_SIZE];
     if (s->renewal_ms == 0)
         rw_admin_tell(r->caller->admin,
-                      "the old cluster ran 0.3.0, so nothing tells whether it is gone");
+                      "the old cluster ran 0.3.0, so the bucket does not show whether it is gone");
     for (const struct rw_cold_state_address *next = a; a < end; a = next) {
         while (next < end && next->broker_id == a->broker_id)
             next++;
@@ -82,7 +82,7 @@ static int check_gone(struct rw_restore *r, const struct rw_bucket_state *state)
         if (verdict == ALIVE)
             return rw_admin_refuse(
                 r->caller->admin, RW_E_EXISTS, "stop it, or leave out --take-over; " IF_SURE,
-                "nothing was taken over, because the cluster %.*s lives: its broker "
+                "nothing was taken over, because the cluster %.*s is still running: its broker "
                 "%" PRId32 " listens at %.*s",
                 s->cluster_id.n, s->cluster_id.p, a->broker_id, a->host.n, a->host.p);
         is_certain &= verdict == GONE;
@@ -91,8 +91,8 @@ static int check_gone(struct rw_restore *r, const struct rw_bucket_state *state)
         return RW_OK;
     return rw_admin_refuse(
         r->caller->admin, RW_E_EXISTS, "restore without --take-over until then; " IF_SURE,
-        "nothing was taken over, because the cluster %.*s wrote to the bucket at %s "
-        "and may live. It counts as gone if it stays silent until %s",
+        "nothing was taken over, because the cluster %.*s wrote to the bucket at %s and may still "
+        "be running. It counts as gone if it writes nothing until %s",
         s->cluster_id.n, s->cluster_id.p, rw_time_format(last, state->name.time_ms),
         rw_time_format(overdue, overdue_ms));
 }

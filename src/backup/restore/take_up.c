@@ -50,8 +50,8 @@ static int tell_refused(struct rw_restore *r, const struct rw_planned_topic *t)
                   t->is->name, t->was->n_partitions, sources.n, sources.p);
     if (!hint)
         return rw_restore_no_memory(r);
-    rw_restore_fault(r->caller, hint, "%s gets neither records nor positions: %s", t->is->name,
-                     t->why);
+    rw_restore_fault(r->caller, hint, "%s gets neither records nor committed offsets: %s",
+                     t->is->name, t->why);
     return RW_OK;
 }
 

@@ -101,8 +101,8 @@ int rw_restore_spare_ids(const struct rw_admin *notes, const char *data_dir,
     const int32_t id = rw_floors((struct rw_history){.schema_id = known_id}).schema_id;
     rw_schema_set_deinit(&own);
     if (is_read && may_append(g->copy->env, data_dir)) {
-        rw_admin_tell(notes,
-                      "new schemas get ids above %d, since later records may name those below", id);
+        rw_admin_tell(notes, "new schemas get ids above %d, since later records may use lower ids",
+                      id);
         return store_highest_id(g->copy->env, data_dir, log, id);
     }
     rw_admin_tell(notes, RW_SCHEMAS_FLOOR_ADVICE, id);

@@ -193,7 +193,8 @@ static int plan_version(struct planning *p, struct rw_schema_set_version v)
                  ? is_alike(p, v.schema, &p->source, ours->schema)
                  : 0;
     if (rc == 0)
-        conflict(p, &v, "%s itself has two meanings for the id or the version", p->merge->source);
+        conflict(p, &v, "%s itself has two different schemas for the id or the version",
+                 p->merge->source);
     if (rc <= 0)
         return rc;
     if (ours->schema->source.text.n > RW_SCHEMA_TEXT_MAX) {
@@ -269,11 +270,10 @@ static int plan_erased(struct planning *p, struct rw_erased_id id)
     if (!p->merge->displaces) /* an import brings no records */
         add_id(&p->merge->misread, id.number);
     else
-        count_conflict(
-            p, rw_arena_printf(
-                   &p->arena,
-                   "id %d, which %s has erased: this registry has given it to another schema",
-                   id.number, p->merge->source));
+        count_conflict(p, rw_arena_printf(&p->arena,
+                                          "id %d, which %s has permanently deleted: this registry "
+                                          "has given it to another schema",
+                                          id.number, p->merge->source));
     return RW_OK;
 }
 
@@ -286,7 +286,7 @@ static int judge_lacking(struct planning *p)
         const struct rw_schema_set_version *v = &lacking->versions[i];
         p->merge->n_dangling += v->schema->depth == 0;
         if (v->clash == RW_ID_WAS_ANOTHERS)
-            conflict(p, v, "this registry has erased another schema with that id");
+            conflict(p, v, "this registry has permanently deleted another schema with that id");
         else if (v->clash == RW_GUID_IS_ANOTHERS)
             conflict(p, v, "another schema has its GUID");
     }
@@ -394,13 +394,14 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schem
 {
     if (m->n_differing > 0)
         rw_admin_tell(m->admin,
-                      "%zu levels, modes or soft deletions differ from %s, and stay as they are",
+                      "%zu compatibility levels, modes or soft deletions differ from %s, and stay "
+                      "as they are",
                       m->n_differing, m->source);
     if (m->n_displaced > 0)
         rw_admin_tell(
             m->admin,
-            "%zu versions stay out of their subjects, which have changed or are in use here; "
-            "their ids answer from soft-deleted subjects whose names end in .replaced",
+            "%zu versions are not added to their subjects, which have changed or are in use here; "
+            "their ids are served from soft-deleted subjects whose names end in .replaced",
             m->n_displaced);
     if (m->n_continuing > 0)
         rw_admin_tell(
@@ -408,22 +409,23 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schem
             "%zu versions that this registry has never had are added to subjects that it has",
             m->n_continuing);
     if (m->n_below > 0)
-        rw_admin_tell(
-            m->admin,
-            "%zu versions have ids below this registry's highest. That is harmless, unless "
-            "a registry that ran here before Rollway's has erased other schemas with them",
-            m->n_below);
-    tell_ids(m, &m->misread, "has erased, and that this registry has given to other schemas",
+        rw_admin_tell(m->admin,
+                      "%zu versions have ids below this registry's highest. That is harmless, "
+                      "unless a registry that ran here before Rollway's has permanently deleted "
+                      "other schemas with those ids",
+                      m->n_below);
+    tell_ids(m, &m->misread,
+             "has permanently deleted, and that this registry has given to other schemas",
              "Its records with these ids would be misread here");
     tell_ids(m, &m->with_other_guid, "has with other GUIDs than this registry keeps",
-             "Records that name its GUIDs will not decode here");
+             "Records that use its GUIDs will not decode here");
     if (m->n_dangling > 0)
         rw_admin_tell(m->admin, "%zu versions refer to versions that %s lacks, and may not decode",
                       m->n_dangling, m->source);
     if (source->n_left_out > 0)
         rw_admin_tell(m->admin,
-                      "%" PRIu64 " entries of %s are left out, such as contexts, aliases, or ids "
-                      "that it has given twice",
+                      "%" PRIu64 " entries of %s are skipped, such as contexts, aliases, or ids "
+                                 "that it has assigned twice",
                       source->n_left_out, m->source);
 }
 

@@ -7,7 +7,7 @@
 
 /* Where a restore cannot set the floor of the ids, which is its argument. */
 #define RW_SCHEMAS_FLOOR_ADVICE                                                                    \
-    "Later records may name schemas that were not saved. Before anybody registers one, run: "      \
+    "Later records may use schemas that were not saved. Before anybody registers one, run: "       \
     "echo [] | rollway schema import --highest-id %d -"
 #define RW_BACKUP_SCHEMAS_LOG RW_SCHEMAS_TOPIC "-0"
 

@@ -16,7 +16,8 @@ static void tell_untold(struct rw_source *s, struct rw_described_group *g, const
 {
     g->partitions.n = 0;
     g->coordinator = RW_ANY_NODE; /* for rw_listed_offset() */
-    rw_source_fault(s, NULL, "the source does not tell the positions of %s: %s", g->name, why);
+    rw_source_fault(s, NULL, "the source does not return the committed offsets of %s: %s", g->name,
+                    why);
 }
 
 static int take_positions(struct rw_source *s, const struct rw_offset_fetch_response *told,
@@ -37,8 +38,9 @@ static int take_positions(struct rw_source *s, const struct rw_offset_fetch_resp
     rw_positions_sort(&g->partitions);
     if (error)
         tell_untold(s, g,
-                    error == RW_KERR_UNSTABLE_OFFSET_COMMIT ? "a transaction is about to move them"
-                                                            : rw_kerr_name(error));
+                    error == RW_KERR_UNSTABLE_OFFSET_COMMIT
+                        ? "an open transaction is about to change them"
+                        : rw_kerr_name(error));
     return RW_OK;
 }
 

@@ -15,7 +15,7 @@ static const char *const warnings[RW_STATE_KINDS][RW_STATE_OUTCOMES] = {
     [RW_STATE_OFFSETS][RW_STATE_NOT_REQUESTED] = "committed offsets, because of --no-groups",
     [RW_STATE_OFFSETS][RW_STATE_UNVERIFIED] =
         "committed offsets of any groups that this user may not describe; with Describe on the "
-        "source's cluster, such groups are named",
+        "source's cluster, such groups are listed",
     [RW_STATE_OFFSETS_TOPIC][RW_STATE_DENIED] =
         "committed offsets" UNREADABLE("__consumer_offsets"),
 

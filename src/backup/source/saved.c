@@ -50,7 +50,7 @@ static bool load_settings(const struct rw_source *s, const char *topic,
         if (fate == RW_KAFKA_SETTING_IGNORED && topic)
             rw_admin_tell(s->admin, "not copied: %s=%s of %s", k.key.p, k.value.p, topic);
         if (fate == RW_KAFKA_SETTING_REFUSED && k.origin != RW_SETTING_IS_BUILT_IN)
-            rw_admin_tell(s->admin, "%s=%s of %s is left out, because Rollway would refuse it",
+            rw_admin_tell(s->admin, "%s=%s of %s is left out, because Rollway would reject it",
                           k.key.p, k.value.p, topic ? topic : "the source's brokers");
     }
     return into->at;
@@ -101,7 +101,7 @@ static bool load_group_settings(const struct rw_source *s,
     struct rw_known_settings own = {rw_admin_rows(s->arena, of->n_configs, sizeof(*own.at)), 0};
     if (of->error_code)
         rw_source_fault(s, "that needs DescribeConfigs on the group",
-                        "the source does not tell the settings of %.*s: %s", name.n, name.p,
+                        "the source does not return the settings of %.*s: %s", name.n, name.p,
                         rw_kerr_name(of->error_code));
     for (int32_t i = 0; own.at && i < of->n_configs; i++) {
         const struct rw_describe_configs_response_config *k = &of->configs[i];

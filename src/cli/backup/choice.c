@@ -42,7 +42,7 @@ int rw_generations_find(const struct rw_backup_place *place, struct rw_generatio
     if (ret_all->n > 0)
         return RW_EXIT_OK;
     return rw_cli_fail(place->cli, RW_EXIT_NOT_FOUND,
-                       "give what `rollway cluster backup` had as its DEST",
+                       "give the DEST that was passed to `rollway cluster backup`",
                        "%s holds no manifest of a backup", place->path.s);
 }
 

@@ -189,10 +189,10 @@ static int report(struct backup *b, const char *dir, int code)
 {
     if (code == RW_E_CANCELED)
         return rw_cli_fail(b->cli, RW_EXIT_INTERRUPTED,
-                           b->before.n ? "the backup that was there before is as it was" : NULL,
-                           "interrupted; done again, the command goes on");
+                           b->before.n ? "the previous backup is unchanged" : NULL,
+                           "interrupted; run the command again to resume");
     return rw_cli_fail(b->cli, rw_cli_exit_of(code),
-                       b->before.n ? "the backup that was there before is as it was" : NULL,
+                       b->before.n ? "the previous backup is unchanged" : NULL,
                        "backup of %s: %s %s", dir, rw_code_text(code), rw_os_last_error());
 }
 
@@ -221,7 +221,7 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     rw_backup_print_log(b->cli, b->dest, dir, &log, copied);
     if (p->local_start > p->start)
         rw_cli_note(b->cli,
-                    "%s: offsets below %" PRId64 " are only in cold storage, and not copied", dir,
+                    "%s: offsets below %" PRId64 " are only in tiered storage, and not copied", dir,
                     p->local_start);
     return rw_backup_add_log(&b->now, &log);
 }
@@ -258,7 +258,7 @@ static int set_aside_if_less_damaged(struct backup *b, const char *dir,
     b->copy.target_failed = rc != RW_OK;
     if (!rc)
         rw_cli_note(b->cli,
-                    "%s: its copy from before the damage, offsets %" PRId64 " to %" PRId64
+                    "%s: its copy from before the corruption, offsets %" PRId64 " to %" PRId64
                     ", is kept in %s",
                     dir, old->start, old->end, aside.s);
     return rc;
@@ -300,8 +300,8 @@ static int take_or_keep(struct backup *b, const char *dir, struct rw_backup_plan
         rc = take_plan(b, dir, p);
     if (!rc && longer)
         rw_cli_note(b->cli,
-                    "%s was cut since the last backup, whose copy went up to offset %" PRId64, dir,
-                    longer->end);
+                    "%s was truncated since the last backup, whose copy went up to offset %" PRId64,
+                    dir, longer->end);
     return rc;
 }
 
@@ -328,7 +328,7 @@ static int backup_records(struct backup *b, const char *dir, bool *ret_fatal)
     if (!rc && kept && !checked)
         return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings them back",
                            "%s: offsets %" PRId64 " to %" PRId64
-                           " are missing or damaged: its last copy has them, and is kept in %s",
+                           " are missing or corrupt: its last copy has them, and is kept in %s",
                            dir, end, kept->end - 1, b->dest);
     b->now.is_incomplete |= rc || checked || p.is_short || p.is_past_moment;
     if (!rc && p.is_short)
@@ -346,7 +346,8 @@ static int backup_records(struct backup *b, const char *dir, bool *ret_fatal)
                            strcmp(p.beside.name, RW_BACKUP_METADATA_LOG) == 0
                                ? "rollway log dump of its *.log and *.checkpoint shows where"
                                : "rollway log verify shows where",
-                           "%s: copied with its damage, in places: %" PRIu64, dir, p.damaged);
+                           "%s: copied with its corruption; corrupt ranges: %" PRIu64, dir,
+                           p.damaged);
     if (!rc)
         return RW_EXIT_OK;
     int exit_code =
@@ -376,7 +377,7 @@ static int check_link(struct backup *b, const char *path)
         return RW_EXIT_OK;
     b->now.is_incomplete = true;
     return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, RW_DANGLING_HINT,
-                       "%s: not copied, because the link leads nowhere", path);
+                       "%s: not copied, because the symbolic link is broken", path);
 }
 
 static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
@@ -387,7 +388,7 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
     if (rw_log_is_data_dir(dir) && rw_moment_fix_in(&b->moment, &b->home, dir, &err))
         worst = rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
                             "after a restore of it, run rollway txn abort --hanging",
-                            "transactions that run now may be copied in part: %s", err.text);
+                            "open transactions may be copied in part: %s", err.text);
     int rc = rw_log_names(dir, rw_log_name_may_be_log, &names);
     if (rc)
         return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
@@ -543,7 +544,7 @@ static int load_before(struct backup *b, const char *dir)
     if (rc == RW_E_NOT_FOUND)
         return RW_EXIT_OK;
     if (rc == RW_E_CORRUPT) {
-        rw_cli_note(b->cli, "%s: the manifest is damaged; everything is copied again", b->dest);
+        rw_cli_note(b->cli, "%s: the manifest is corrupt; everything is copied again", b->dest);
         return RW_EXIT_OK;
     }
     if (!rc && b->now.data && rw_backup_is_of_other_dir(&b->copy, b->dest, &b->before, dir))
@@ -633,7 +634,7 @@ static int run_backup(struct rw_cli *cli)
 
 static const struct rw_example backup_examples[] = {
     {"rollway log backup /var/lib/rollway /backup/rollway", "all logs of a data directory"},
-    {"rollway log backup events-0 /backup/events-0", "again later: copies what is new"},
+    {"rollway log backup events-0 /backup/events-0", "later runs copy only new data"},
     {NULL, NULL},
 };
 
@@ -643,22 +644,21 @@ const struct rw_command rw_cmd_log_backup = {
     .operands_complete = "dir",
     .operands_min = 2,
     .operands_max = 2,
-    .summary = "copy logs, consistently and only what is new",
+    .summary = "make a consistent, incremental copy of logs",
     .text =
-        "DIR is a log or a data directory. May run beside a broker: of each log, what was whole "
-        "is copied, with its start, producers, leader epochs, and what the data directory knows of "
-        "it. Of a data directory, all transactions are taken as they were at one moment.\n"
-        "\n"
-        "Done again with the same DEST it copies what is new and removes what is gone. Until the "
-        "new backup is complete, the one before can be restored. Files are named by what is in "
-        "them; DEST/" RW_BACKUP_MANIFEST " says what belongs to the backup, with checksums.\n"
-        "\n"
-        "Everything is read and checked. What is damaged is copied as it is, with the healthy "
-        "records around it; the exit status is 8 then, and the copy from before the damage is "
-        "set aside. A log that can not be read is kept as the "
-        "last backup has it, and so is a missing partition of a topic that still exists. A "
-        "partition or a metadata log that is missing leads to 8 also in a first backup. A DEST "
-        "that holds the backup of another data directory is refused.",
+        "DIR is a log or a data directory. The broker may be running. The command copies each "
+        "log's complete batches, start offset, producer state and leader epochs, and its entries "
+        "in the data directory's checkpoints. For a data directory, all transactions are captured "
+        "at one point in time.\n\n"
+        "A later run with the same DEST copies new data and removes deleted data. The previous "
+        "backup can be restored until the new one is complete. Files are named after their "
+        "content; DEST/" RW_BACKUP_MANIFEST " lists the backup's files with their checksums.\n\n"
+        "All data is read and verified. Corrupt data is copied unchanged, with the intact records "
+        "around it; the exit code is then 8, and the copy from before the corruption is kept "
+        "separately. If a log cannot be read, or a partition of an existing topic is missing, its "
+        "copy from the last backup is kept. A missing partition or metadata log gives exit code 8 "
+        "even in a first backup. A DEST that holds the backup of another data directory is "
+        "rejected.",
     .examples = backup_examples,
     .local = true,
     .run = run_backup,

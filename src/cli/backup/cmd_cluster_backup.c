@@ -57,7 +57,7 @@ static int open_stage(struct backup *b)
     if (rc)
         return rw_backup_place_fail(&b->place, "its path", rc);
     if (rw_in_bucket(dest) && !mkdtemp(stage.s))
-        return rw_cli_fail(b->place.cli, RW_EXIT_FAILED, "name another directory in TMPDIR",
+        return rw_cli_fail(b->place.cli, RW_EXIT_FAILED, "set TMPDIR to another directory",
                            "cannot make %s: %s", stage.s, strerror(errno));
     b->run.stage = stage;
     return RW_EXIT_OK;
@@ -92,7 +92,7 @@ static int load_before(struct backup *b)
         if ((rc = rw_generation_load(&b->place.copy, b->place.path.s, &all.at[i],
                                      &b->run.before)) != RW_E_CORRUPT)
             break;
-        rw_cli_note(b->place.cli, "the manifest of generation %s is damaged", all.at[i].id);
+        rw_cli_note(b->place.cli, "the manifest of generation %s is corrupt", all.at[i].id);
         rc = RW_OK;
     }
     rw_free(all.at);
@@ -135,8 +135,8 @@ static int check_origin(struct backup *b)
     return rw_cli_fail(
         b->place.cli, RW_EXIT_EXISTS,
         before->is_generation
-            ? "give another DEST; if this cluster has taken that one's place, first run `rollway "
-              "cluster restore` unless that is done, and then back up once with --accept-loss"
+            ? "give another DEST; if this cluster replaces that one, first run `rollway cluster "
+              "restore` unless that is done, and then back up once with --accept-loss"
             : "give another DEST",
         "%s holds a backup of another data directory or cluster", b->place.path.s);
 }
@@ -167,12 +167,11 @@ static int add_generation(struct backup *b)
     rw_cluster_copy_tell_missing(&b->run);
     rw_generation_tell_gaps(cli, now);
     if (!b->run.reports_loss && b->run.n_faults > 0)
-        return rw_cli_fail(
-            cli, RW_EXIT_PARTLY,
-            "a denied topic needs Read; otherwise rollway cluster health tells what to do, and "
-            "rollway backup list names them",
-            "generation %s lacks the present records of %zu partition%s", b->run.now.name.id,
-            b->run.n_faults, b->run.n_faults == 1 ? "" : "s");
+        return rw_cli_fail(cli, RW_EXIT_PARTLY,
+                           "a denied topic needs Read; otherwise rollway cluster health shows what "
+                           "to do, and rollway backup list lists the partitions",
+                           "generation %s lacks the current records of %zu partition%s",
+                           b->run.now.name.id, b->run.n_faults, b->run.n_faults == 1 ? "" : "s");
     if (!b->run.reports_loss && b->run.lacks_schemas)
         return rw_cli_fail(
             cli, RW_EXIT_PARTLY,
@@ -181,7 +180,7 @@ static int add_generation(struct backup *b)
     if (!b->run.reports_loss)
         return RW_EXIT_OK;
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
-                       "rollway cluster restore brings them back; to go on without them, back up "
+                       "rollway cluster restore restores them; to continue without them, back up "
                        "once with --accept-loss",
                        "the cluster has lost records that generation %s has",
                        b->run.before.name.id);
@@ -192,8 +191,8 @@ static int write_metrics(const struct backup *b, const char *path)
 {
     struct rw_buf text = {0};
     rw_buf_printf(&text,
-                  "# HELP rollway_backup_last_success_timestamp_seconds When the last backup that "
-                  "ended well began.\n"
+                  "# HELP rollway_backup_last_success_timestamp_seconds Start time of the last "
+                  "successful backup.\n"
                   "# TYPE rollway_backup_last_success_timestamp_seconds gauge\n"
                   "rollway_backup_last_success_timestamp_seconds{cluster_id=\"%s\"} %" PRId64 "\n",
                   b->client->cluster->cluster_id,
@@ -210,7 +209,7 @@ static int write_metrics(const struct backup *b, const char *path)
 static void tell_removed(void *arg, const struct rw_generation *g, const char *why)
 {
     if (!why)
-        rw_cli_note(arg, "generation %s was removed by the rule of what to keep", g->id);
+        rw_cli_note(arg, "generation %s was removed by the --keep options", g->id);
     else if (strcmp(why, RW_KEEP_LAST_COPY) == 0)
         rw_cli_note(arg, "generation %s stays: it is the last copy of some topics or users", g->id);
 }
@@ -276,13 +275,13 @@ static int run_cluster_backup(struct rw_cli *cli, struct rw_cli_client *client,
 static const struct rw_option options[] = {
     RW_OPTION_PASSPHRASE,
     RW_OPTIONS_OF_KEEPING,
-    {"no-cold", 0, RW_OPT_FLAG, NULL, "leave out the records that are only in cold storage", NULL},
-    {"accept-loss", 0, RW_OPT_FLAG, NULL, "go on although the cluster has lost records", NULL},
-    {"verify", 0, RW_OPT_FLAG, NULL, "read the old records too, and fetch damaged ones again",
+    {"no-cold", 0, RW_OPT_FLAG, NULL, "skip records that are only in tiered storage", NULL},
+    {"accept-loss", 0, RW_OPT_FLAG, NULL, "continue even if the cluster has lost records", NULL},
+    {"verify", 0, RW_OPT_FLAG, NULL, "also verify old records, and fetch corrupt ones again", NULL},
+    {"wait-for-lock", 0, RW_OPT_FLAG, NULL, "for s3://: wait for a killed run's lock to expire",
      NULL},
-    {"wait-for-lock", 0, RW_OPT_FLAG, NULL, "for s3://: wait out the lock of a killed run", NULL},
-    {"metrics-file", 0, RW_OPT_STRING, "FILE", "write the time of a success there, for Prometheus",
-     "file"},
+    {"metrics-file", 0, RW_OPT_STRING, "FILE",
+     "write the time of the last success to this file, for Prometheus", "file"},
     RW_OPTION_COPIERS,
     RW_OPTIONS_OF_BUCKET,
     {0}};
@@ -298,22 +297,20 @@ const struct rw_command rw_cmd_cluster_backup = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "back up a running cluster, adding what is new",
-    .text = "Adds a generation to DEST, with all topics, their settings and replica counts, the "
-            "positions of groups and queues, ACLs and quotas, and with a passphrase the users. It "
-            "names what it leaves out. Only new records are fetched, and compacted topics that "
-            "have some. Earlier "
-            "generations stay, unless a --keep option states a rule; see `rollway backup prune`.\n"
-            "\n"
-            "A cluster that has lost records leads to status 8, and replaces nothing. If a "
-            "partition cannot be read, its older copy stays, and the status is 7.\n"
-            "\n"
-            "DEST is a folder, or s3://BUCKET/PREFIX with the store and credentials of the "
-            "settings rollway.cold.*. Each thread needs up to 64 MiB for what it fetches: in the "
-            "folder, or for a bucket in TMPDIR or /var/tmp.\n"
-            "\n"
-            "The cold records of tiered topics are fetched too, unless --no-cold leaves them to "
-            "their bucket. A restore then needs that bucket.",
+    .summary = "back up a running cluster incrementally",
+    .text =
+        "Adds a generation (one restore point) to DEST. It contains all topics with their settings "
+        "and replication factors, the committed offsets of groups and queues, ACLs, quotas and, "
+        "with a passphrase, the users. The command reports anything that it omits. It fetches only "
+        "new records, except that a compacted topic with new records is fetched again. Earlier "
+        "generations are kept unless a --keep option is given; see `rollway backup prune`.\n\n"
+        "If the cluster has lost records, nothing is replaced and the exit code is 8. If a "
+        "partition cannot be read, its older copy is kept and the exit code is 7.\n\n"
+        "DEST is a directory or s3://BUCKET/PREFIX. A bucket uses the endpoint and credentials of "
+        "the rollway.cold.* settings. Each thread needs up to 64 MiB of temporary space: in the "
+        "directory, or for a bucket in TMPDIR or /var/tmp.\n\n"
+        "Records in tiered storage are fetched too. With --no-cold they are skipped, and a restore "
+        "then needs the tiered storage bucket.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_backup,

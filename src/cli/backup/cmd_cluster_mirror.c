@@ -41,35 +41,36 @@ static const struct rw_option options[] = {
     {"from", 0, RW_OPT_STRING, "HOST:PORT,...", "brokers of the source", NULL},
     RW_OPTIONS_OF_MIRROR,
     {"acls", 0, RW_OPT_FLAG, NULL, "add the source's ACLs; none is ever removed", NULL},
-    {"replicas", 'r', RW_OPT_INT, "N", "of each new topic; default: as at the source", NULL},
-    {"metrics", 0, RW_OPT_STRING, "HOST:PORT", "answer GET /metrics there, for Prometheus", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "replicas of each new topic; default: as at the source",
+     NULL},
+    {"metrics", 0, RW_OPT_STRING, "HOST:PORT", "serve GET /metrics at this address, for Prometheus",
+     NULL},
     {"dry", 0, RW_OPT_FLAG, NULL, "only show the plan, and check permissions and formats", NULL},
     {0}};
 
 static const struct rw_example examples[] = {
-    {"rollway -b new:9092 cluster mirror --from old:9092", "all topics, also later ones"},
+    {"rollway -b new:9092 cluster mirror --from old:9092", "all topics, including future ones"},
     {"rollway cluster mirror --from old:9093 --from-config old.properties orders",
-     "one topic, with a login at the source"},
+     "one topic, with authentication at the source"},
     {0}};
 
 const struct rw_command rw_cmd_cluster_mirror = {
     .name = "cluster mirror",
     .operands = "TOPIC...",
     .operands_max = -1,
-    .summary = "keep a copy of another cluster, with its offsets",
+    .summary = "replicate another cluster, preserving offsets",
     .text =
-        "Copies the committed records of Apache Kafka from 2.1 on, or of Rollway, at their "
-        "offsets. New topics and partitions, start offsets, settings, schemas and the positions "
-        "of groups follow. It only reads at the source. The copies can be read, and their "
-        "producers wait until `rollway cluster promote`, which also ends this command.\n"
-        "\n"
-        "It keeps no state of its own, so it may be killed at any time, and two may run at "
-        "once. After it has reached both clusters, it names each fault and tries again.\n"
-        "\n"
+        "Copies committed records from Rollway, or from Apache Kafka 2.1 or later, and preserves "
+        "their offsets. New topics and partitions, start offsets, settings, schemas and the "
+        "committed offsets of groups are mirrored too. The source is only read. Consumers can read "
+        "the copies, but producers wait until `rollway cluster promote`, which also ends this "
+        "command.\n\n"
+        "The mirror keeps no state of its own, so it may be killed at any time, and two may run at "
+        "once. Once it has reached both clusters, it reports each error and retries.\n\n"
         "Records that the source deletes before they are copied are skipped, with a warning. A "
         "partition is stopped if the source was truncated or recreated, or has removed tombstones "
-        "that the copy lacks. A topic that this cluster has with other records is left alone. With "
-        "--dry, the status is 7 if a topic could not be mirrored.",
+        "that the copy lacks. A topic that exists in this cluster with different records is not "
+        "changed. With --dry, the exit code is 7 if a topic could not be mirrored.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_mirror,

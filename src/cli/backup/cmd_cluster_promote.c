@@ -81,7 +81,7 @@ static const char *choose_hint(const struct rw_mirror *m)
 
 static int promote(struct rw_cli *cli, struct rw_cli_mirror *c, struct rw_promotion *p)
 {
-    rw_cli_note(cli, "%s%s will take writes here, and no longer follow %s", p->topics[0],
+    rw_cli_note(cli, "%s%s will accept writes here, and no longer follow %s", p->topics[0],
                 p->n_topics == 1 ? ""
                 : p->is_of_all   ? " and all other mirrored topics"
                                  : " and the others",
@@ -102,12 +102,13 @@ static int promote(struct rw_cli *cli, struct rw_cli_mirror *c, struct rw_promot
         return rw_cli_restore_status(&c->run, rc);
     if (print_partitions(cli, c, p))
         return RW_EXIT_FAILED;
-    return !p->obstacle ? RW_EXIT_OK
-                        : rw_cli_fail(cli, RW_EXIT_PARTLY, "keep clients away from the source",
-                                      "the topics are promoted, but %s: records behind these ends "
-                                      "may be missing, also parts of transactions, and groups may "
-                                      "read records again",
-                                      p->obstacle);
+    return !p->obstacle
+               ? RW_EXIT_OK
+               : rw_cli_fail(
+                     cli, RW_EXIT_PARTLY, "keep clients away from the source",
+                     "the topics are promoted, but %s: records after these end offsets may be "
+                     "missing, including parts of transactions, and groups may read records again",
+                     p->obstacle);
 }
 
 static int run_cluster_promote(struct rw_cli *cli, struct rw_cli_client *client,
@@ -140,17 +141,18 @@ static const struct rw_option options[] = {
     {"from", 0, RW_OPT_STRING, "HOST:PORT,...", "brokers of the source; default: the mirror's",
      NULL},
     RW_OPTIONS_OF_MIRROR,
-    {"wait", 0, RW_OPT_DURATION, "TIME", "for the source to stand still; default: 1m", NULL},
-    {"idle", 0, RW_OPT_DURATION, "TIME", "how long it has to stand still; default: 5s", NULL},
-    {"force", 0, RW_OPT_FLAG, NULL, "promote although the source is in use, or records are missing",
+    {"wait", 0, RW_OPT_DURATION, "TIME",
+     "how long to wait for the source to become idle; default: 1m", NULL},
+    {"idle", 0, RW_OPT_DURATION, "TIME", "how long the source must stay idle; default: 5s", NULL},
+    {"force", 0, RW_OPT_FLAG, NULL, "promote even if the source is in use, or records are missing",
      NULL},
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what the copies have and lack", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {0}};
 
 static const struct rw_example examples[] = {
     {"rollway -b new:9092 cluster promote --yes", "all mirrored topics"},
-    {"rollway cluster promote --force orders", "one topic for a drill, while the source goes on"},
+    {"rollway cluster promote --force orders", "one topic, as a drill; the source stays in use"},
     {0}};
 
 const struct rw_command rw_cmd_cluster_promote = {
@@ -159,15 +161,14 @@ const struct rw_command rw_cmd_cluster_promote = {
     .operands_complete = "topic",
     .operands_max = -1,
     .summary = "end a mirror, and open its topics to producers",
-    .text =
-        "Copies the last records and positions of topics of `rollway cluster mirror`, and opens "
-        "them. Stop their clients at the source first, and start them anew here afterwards. A "
-        "mirror that still runs leaves these topics alone, and ends if it has no others.\n"
-        "\n"
-        "If the source stays in use or a partition is stopped, nothing is promoted. If none of its "
-        "brokers responds and no copy grows, or with --force, the topics are promoted as they are. "
-        "The status is then 7, the table shows where each partition ends, and warnings name the "
-        "groups at risk. The mirror's --exclude applies here too.",
+    .text = "Copies the last records and committed offsets of the topics that `rollway cluster "
+            "mirror` replicates, and makes them writable. Stop their clients at the source first, "
+            "and restart them against this cluster afterwards. A running mirror stops copying "
+            "these topics, and exits if it has no others.\n\n"
+            "If the source stays in use or a partition is stopped, nothing is promoted. If no "
+            "source broker responds and no copy grows, or with --force, the topics are promoted as "
+            "they are. The exit code is then 7, the table shows each partition's end offset, and "
+            "warnings list the groups at risk. The mirror's --exclude applies here too.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_promote,

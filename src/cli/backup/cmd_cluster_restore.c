@@ -43,9 +43,10 @@ static int check_operands(struct command *c)
     for (int i = 1; i < rw_cli_operand_count(c->cli); i++) {
         const char *topic = rw_cli_operand(c->cli, i);
         if (rw_restore_is_of_coordinators(topic))
-            return rw_cli_usage(c->cli, "%s comes back as the positions in other topics", topic);
+            return rw_cli_usage(
+                c->cli, "%s is restored as the committed offsets of the other topics", topic);
         if (strcmp(topic, RW_ALERTS_TOPIC) == 0)
-            return rw_cli_usage(c->cli, "alert rules come back when no topic is named");
+            return rw_cli_usage(c->cli, "alert rules are restored only when no topic is given");
         if (!rw_meta_topic(&c->source.meta, rw_str(topic)))
             return refuse_unknown(c, topic);
     }
@@ -156,8 +157,9 @@ static void tell_the_rest(struct rw_cli *cli, const struct rw_restore *r)
                 r->saved.moment, rw_human_ms(age, rw_max(r->present.now_ms - r->saved.time_ms, 0)),
                 n_users, r->args.no_acls ? 0 : a->n_acls, r->args.no_acls ? 0 : a->n_quotas);
     rw_generation_tell_gaps(cli, &r->source->generation.manifest);
-    rw_cli_note(cli, "not restored: topic ids, producer ids, the records of aborted and open "
-                     "transactions, and what queues had finished behind an unfinished record");
+    rw_cli_note(cli,
+                "not restored: topic ids, producer ids, the records of aborted and open "
+                "transactions, and queue acknowledgements after the first unacknowledged record");
 }
 
 /* `reported`: the topics of an earlier plan, whose errors are not repeated; may be NULL. */
@@ -169,13 +171,13 @@ static int report_refused(struct rw_cli *cli, const struct rw_restore_plan *plan
         if (t->fate == RW_TOPIC_REFUSED && reported && reported[t - plan->topics].fate == t->fate)
             status = RW_EXIT_PARTLY;
         else if (t->fate == RW_TOPIC_REFUSED)
-            status =
-                rw_cli_fail(cli, RW_EXIT_PARTLY,
-                            rw_topic_is_replaceable(t->was, t->is) ? RW_REPLACE_HINT
-                                "; --suffix restores beside it"
-                            : t->is->exists ? "delete that one, or restore beside it with --suffix"
-                                            : NULL,
-                            "%s is not restored: %s", t->is->name, t->why);
+            status = rw_cli_fail(
+                cli, RW_EXIT_PARTLY,
+                rw_topic_is_replaceable(t->was, t->is) ? RW_REPLACE_HINT
+                    "; --suffix restores it under another name"
+                : t->is->exists ? "delete that topic, or restore under another name with --suffix"
+                                : NULL,
+                "%s is not restored: %s", t->is->name, t->why);
     return status;
 }
 
@@ -330,26 +332,25 @@ static const struct rw_option options[] = {
     RW_OPTIONS_OF_GENERATION,
     RW_OPTION_PASSPHRASE,
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be restored", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
-    {"suffix", 0, RW_OPT_STRING, "TEXT", "add this to the topics' names, and leave groups out",
-     NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
+    {"suffix", 0, RW_OPT_STRING, "TEXT", "append this to the topic names, and skip groups", NULL},
     {"replace", 0, RW_OPT_FLAG, NULL,
      "replace a recreated topic; its records move to TOPIC.recreated", NULL},
     {"repair-only", 0, RW_OPT_FLAG, NULL, "repair corrupt records, and restore nothing else", NULL},
     {"point-in-time", 0, RW_OPT_FLAG, NULL,
-     "all as of the generation, without the bucket's newer records", NULL},
-    {"replicas", 'r', RW_OPT_INT, "N", "of each topic; default: as before", NULL},
+     "restore the generation only, without the bucket's newer records", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "replicas of each topic; default: as before", NULL},
     {"keep-expired", 0, RW_OPT_FLAG, NULL, "give the topics retention.ms=-1", NULL},
-    {"no-users", 0, RW_OPT_FLAG, NULL, "leave the users out", NULL},
-    {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
-    {"no-groups", 0, RW_OPT_FLAG, NULL, "leave the backup's positions of groups and queues out",
+    {"no-users", 0, RW_OPT_FLAG, NULL, "skip users", NULL},
+    {"no-acls", 0, RW_OPT_FLAG, NULL, "skip ACLs and quotas", NULL},
+    {"no-groups", 0, RW_OPT_FLAG, NULL, "skip the backup's committed offsets of groups and queues",
      NULL},
-    {"no-alerts", 0, RW_OPT_FLAG, NULL, "leave the alert rules out", NULL},
-    {"no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL},
-    {"no-cold", 0, RW_OPT_FLAG, NULL, "take nothing from the bucket of cold storage", NULL},
-    {"take-over", 0, RW_OPT_FLAG, NULL, "the old cluster is gone: its cold objects become ours",
-     NULL},
-    {"force", 0, RW_OPT_FLAG, NULL, "take over although the old cluster may live", NULL},
+    {"no-alerts", 0, RW_OPT_FLAG, NULL, "skip alert rules", NULL},
+    {"no-schemas", 0, RW_OPT_FLAG, NULL, "skip schemas", NULL},
+    {"no-cold", 0, RW_OPT_FLAG, NULL, "restore nothing from tiered storage", NULL},
+    {"take-over", 0, RW_OPT_FLAG, NULL,
+     "take ownership of the lost cluster's objects in tiered storage", NULL},
+    {"force", 0, RW_OPT_FLAG, NULL, "take over even if the old cluster may still be running", NULL},
     RW_OPTION_COPIERS,
     RW_OPTIONS_OF_BUCKET,
     {0}};
@@ -358,7 +359,7 @@ static const struct rw_example examples[] = {
     {"rollway cluster restore --passphrase-file backup.key /backup/rollway", "everything"},
     {"rollway cluster restore --at -24h /backup/rollway orders", "one topic, as of yesterday"},
     {"rollway cluster restore --replace /backup/rollway orders", "while its producers run"},
-    {"rollway cluster restore --suffix .old /backup/rollway orders", "beside the present one"},
+    {"rollway cluster restore --suffix .old /backup/rollway orders", "under another name"},
     {0}};
 
 const struct rw_command rw_cmd_cluster_restore = {
@@ -367,24 +368,20 @@ const struct rw_command rw_cmd_cluster_restore = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "bring a backup into a running cluster",
+    .summary = "restore a backup into a running cluster",
     .text = "Restores topics from a generation of `rollway cluster backup`: their settings and "
-            "replica counts, their committed records at their offsets, their schemas, and the "
-            "positions of groups "
-            "and queues. Without TOPIC it restores all, and the users, ACLs, quotas, settings "
-            "and alert rules too. The cluster may be empty or in use. It first shows the plan, and "
-            "asks.\n"
-            "\n"
-            "If the cluster has the old one's bucket of cold storage, the newer records and tiered "
-            "topics there are added, as by `rollway cold restore`.\n"
-            "\n"
-            "Damaged records that no replica has are put back while the topic stays in use. If "
-            "some stay damaged, the status is 7.\n"
-            "\n"
-            "Producers wait until a topic is whole. If the command is interrupted, run it "
-            "again. A topic that the cluster has with other records is left alone, and the status "
-            "is 7, unless you give --replace. It is 7 too if a topic's masks withhold records that "
-            "they cannot check.",
+            "replication factors, their committed records at the original offsets, their schemas, "
+            "and the committed offsets of groups and queues. Without TOPIC it restores all topics, "
+            "and also users, ACLs, quotas, settings and alert rules. The cluster may be empty or "
+            "in use. The command first shows its plan and asks for confirmation.\n\n"
+            "If the cluster uses the old cluster's tiered storage bucket, newer records and tiered "
+            "topics in the bucket are added, as by `rollway cold restore`.\n\n"
+            "Corrupt records of which no replica has an intact copy are repaired while the topic "
+            "stays in use. If some remain corrupt, the exit code is 7.\n\n"
+            "Producers wait until a topic is completely restored. If the command is interrupted, "
+            "run it again. Without --replace, a topic that exists with different records is not "
+            "changed, and the exit code is 7. It is also 7 if a topic's masks withhold records "
+            "that they cannot check.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_restore,

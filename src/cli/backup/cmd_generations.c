@@ -167,9 +167,10 @@ const struct rw_command rw_cmd_backup_list = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "show the generations of a backup",
-    .text = "BACKUP is the folder or s3://BUCKET/PREFIX that `rollway cluster backup` writes to. A "
-            "generation is named by its time in UTC. SIZE counts all its files, and ADDED those "
-            "that no earlier generation has. Only the manifests are read.",
+    .text =
+        "BACKUP is the directory or s3://BUCKET/PREFIX that `rollway cluster backup` writes to. A "
+        "generation is one restore point, named after its time in UTC. SIZE counts all its files, "
+        "and ADDED those that no earlier generation has. Only the manifests are read.",
     .options = list_options,
     .examples = list_examples,
     .local = true,
@@ -243,9 +244,10 @@ const struct rw_command rw_cmd_backup_verify = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "read a backup, and compare it with its checksums",
-    .text = "Reads each file once, also from a bucket. It names those that are damaged or missing "
-            "and the generations that need them, and then ends with status 8.",
+    .summary = "verify a backup against its checksums",
+    .text =
+        "Reads each file of the backup once, even from a bucket. If files are corrupt or missing, "
+        "the command lists them and the generations that need them, and exits with code 8.",
     .options = verify_options,
     .examples = verify_examples,
     .local = true,
@@ -290,13 +292,15 @@ static int run_prune(struct rw_cli *cli)
 
 static const struct rw_option prune_options[] = {
     RW_OPTIONS_OF_KEEPING,
-    {"forget", 0, RW_OPT_STRING, "ID", "remove this generation, whatever the rule says", NULL},
+    {"forget", 0, RW_OPT_STRING, "ID", "remove this generation regardless of the --keep options",
+     NULL},
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be removed", NULL},
     RW_OPTIONS_OF_BUCKET,
     {0}};
 
 static const struct rw_example prune_examples[] = {
-    {"rollway backup prune --keep-daily 7 --keep-monthly 12 --dry /backup/rollway", "try a rule"},
+    {"rollway backup prune --keep-daily 7 --keep-monthly 12 --dry /backup/rollway",
+     "preview a retention rule"},
     {0}};
 
 const struct rw_command rw_cmd_backup_prune = {
@@ -305,16 +309,14 @@ const struct rw_command rw_cmd_backup_prune = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "remove the generations that a rule does not keep",
-    .text =
-        "A generation stays if any --keep option keeps it; without one, all stay. The newest "
-        "always stays, and so do the two on either side of a loss of records, and the last copy "
-        "of topics or users that later runs could not see. The last copy of a deleted topic "
-        "stays for the time that the rule spans, and any generation while it is read. Then the "
-        "files "
-        "that no generation needs are removed, also those of killed runs.\n"
-        "\n"
-        "Nothing is removed unless the newest generation that stays has all its files.",
+    .summary = "remove old generations of a backup",
+    .text = "A generation is kept if any --keep option selects it; without such an option, all are "
+            "kept. These are always kept: the newest generation, the generations just before and "
+            "after a loss of records, the last copy of topics or users that later runs could not "
+            "see, and any generation that is being read. The last copy of a deleted topic is kept "
+            "for the period that the --keep options cover. Files that no remaining generation "
+            "needs are then removed, including those of killed runs.\n\n"
+            "Nothing is removed unless the newest remaining generation has all its files.",
     .options = prune_options,
     .examples = prune_examples,
     .local = true,

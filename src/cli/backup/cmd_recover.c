@@ -67,12 +67,12 @@ static void add_damage(const struct survivor *s, struct rw_json *j)
 static void print_damage(const struct survivor *s, struct rw_buf *out)
 {
     if (s->log.remains.corrected)
-        rw_buf_printf(out, "Batches with one wrong bit, which their checksums correct: %d.\n",
+        rw_buf_printf(out, "Batches with one flipped bit, which their checksums correct: %d.\n",
                       s->log.remains.corrected);
     for (struct rw_gap gap = {0}; rw_remains_find_gap(&s->log.remains, gap.below, &gap);)
         rw_buf_printf(out,
-                      "Offsets %" PRId64 " to %" PRId64 " are damaged: their changes of topics, "
-                      "settings, users and rights are lost.\n",
+                      "Offsets %" PRId64 " to %" PRId64
+                      " are corrupt: their changes of topics, settings, users and ACLs are lost.\n",
                       gap.from, gap.below - 1);
     for (const char *name = NULL; (name = next_adopted(s, name));)
         rw_buf_printf(out,
@@ -81,7 +81,7 @@ static void print_damage(const struct survivor *s, struct rw_buf *out)
                       name,
                       strcmp(name, "__consumer_offsets") != 0
                           ? ""
-                          : " If it had other than 50, groups lose their positions.");
+                          : " If it did not have 50, groups lose their committed offsets.");
 }
 
 static void print_json(const struct survivor *s)
@@ -142,8 +142,9 @@ static void print_text(const struct survivor *s)
     if (s->changed_ms > 0)
         rw_buf_printf(out, ", with a change of %s ago", rw_human_ms(age, age_ms > 0 ? age_ms : 0));
     rw_buf_printf(out,
-                  ".\nLater changes of topics, settings, users and rights are "
-                  "lost, and so are records written while this node was away.\n"
+                  ".\n"
+                  "Later changes of topics, settings, users and ACLs are lost, and so are records "
+                  "written while this node was down.\n"
                   "It was in sync in %zu of %zu partitions.%s\n",
                   all - at_risk, all,
                   at_risk ? " These lose records unless a broker that was in sync returns:" : "");
@@ -165,7 +166,7 @@ static int preview(struct survivor *s)
     struct rw_arena arena;
     const int rc = rw_survivor_read(&s->log, rw_os_env(), s->dir, s->id);
     if (rc)
-        return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "take another voter, or restore a backup",
+        return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "use another voter, or restore a backup",
                            "cannot read the metadata log in %s: %s", s->dir, rw_code_text(rc));
     int exit_code = RW_EXIT_OK;
     rw_arena_init(&arena, 0);
@@ -175,9 +176,8 @@ static int preview(struct survivor *s)
     if (!s->topics && s->n_topics > 0)
         exit_code = rw_cli_out_of_memory(s->cli);
     else if (rw_remains_reach(&s->log.remains).end == 0 && s->n_topics == 0)
-        exit_code =
-            rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "take another voter, or restore a backup",
-                        "the metadata log in %s is empty", s->dir);
+        exit_code = rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "use another voter, or restore a backup",
+                                "the metadata log in %s is empty", s->dir);
     else if (rw_cli_json(s->cli))
         print_json(s);
     else
@@ -210,19 +210,19 @@ static int recover(struct survivor *s)
 {
     if (needs_salvage(s) && !rw_cli_has(s->cli, "salvage"))
         return rw_cli_fail(s->cli, RW_EXIT_FAILED,
-                           "take another voter if there is one; else add --salvage to go on with "
-                           "what is left",
+                           "use another voter if there is one; otherwise add --salvage to continue "
+                           "with the remaining records",
                            "the metadata log in %s has lost records; nothing was changed", s->dir);
-    const int refused =
-        rw_cli_confirm(s->cli, "Are the other voters stopped, and shall this be the only one?");
+    const int refused = rw_cli_confirm(
+        s->cli, "Are the other voters stopped, and should this node become the only voter?");
     if (refused)
         return refused;
     const int rc = rw_survivor_recover(&s->log);
     if (rc == RW_E_UNSUPPORTED)
-        return rw_cli_fail(s->cli, RW_EXIT_FAILED, "take a voter that Rollway has run",
-                           "Apache Kafka had %s last", s->dir);
+        return rw_cli_fail(s->cli, RW_EXIT_FAILED, "use a voter that last ran Rollway",
+                           "%s was last used by Apache Kafka", s->dir);
     if (rc)
-        return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "mend that, and run this command again",
+        return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "fix that, and run this command again",
                            "cannot write in %s: %s", s->dir, rw_code_text(rc));
     rw_cli_note(s->cli,
                 "node %d is the only voter from its next start on. Start it first. If there were "
@@ -241,7 +241,7 @@ static int run_recover(struct rw_cli *cli)
     const int rc = rw_identity_read(rw_os_env(), s.dir, &identity, &err);
     if (rc == RW_E_NOT_FOUND)
         return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "give the log.dirs of a voter",
-                           "%s is no data directory", s.dir);
+                           "%s is not a data directory", s.dir);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", err.text);
     s.id = identity.node_id;
@@ -256,8 +256,8 @@ static int run_recover(struct rw_cli *cli)
 
 static const struct rw_option options[] = {
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what may be lost; the node may be running", NULL},
-    {"salvage", 0, RW_OPT_FLAG, NULL, "go on though the metadata log has lost records", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"salvage", 0, RW_OPT_FLAG, NULL, "continue even if the metadata log has lost records", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
@@ -271,18 +271,18 @@ const struct rw_command rw_cmd_cluster_quorum_recover = {
     .operands_complete = "dir",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "make a quorum from one survivor",
-    .text = "For when most voters have lost their data for good. DIR is the data directory of a "
-            "stopped controller; of several, take the one whose log ends in the latest epoch, and "
-            "then at the highest offset. The command shows what may be lost, and asks. From its "
-            "next start on the node is the only voter, with the settings that it had.\n"
-            "\n"
-            "It also repairs the damaged metadata log of a single broker. One wrong bit in a batch "
-            "is corrected. Topics whose records in that log are lost are taken from their "
-            "directories, without their settings. The damaged log is kept as *-stray.\n"
-            "\n"
-            "No other voter may start with its old metadata log again: most of them together "
-            "would go on as a second cluster.",
+    .summary = "rebuild the quorum from one surviving voter",
+    .text =
+        "Use this command when a majority of the voters have permanently lost their data. DIR is "
+        "the data directory of a stopped controller. If several survive, choose the one whose log "
+        "ends in the latest epoch, and then at the highest offset. The command shows what may be "
+        "lost and asks for confirmation. From its next start, the node is the only voter; its "
+        "settings need no change.\n\n"
+        "The command also repairs the corrupt metadata log of a single broker. A single bit flip "
+        "in a batch is corrected. Topics whose metadata records are lost are recovered from their "
+        "directories, without their settings. The corrupt log is kept as *-stray.\n\n"
+        "Never start another voter with its old metadata log again: a majority of the old voters "
+        "would form a second cluster.",
     .options = options,
     .examples = examples,
     .local = true,

@@ -47,7 +47,7 @@
 #include "os/os.h"
 
 #define ONLY_READS                                                                                 \
-    "the restored cluster only reads the bucket of cold storage. When the old one will not "       \
+    "the restored cluster only reads the tiered storage bucket. If the old cluster will not "      \
     "return, run 'rollway cold restore --take-over'"
 #define COPY_RECORDS                                                                               \
     "rollway log export --read-committed -f json DIR | rollway produce -f json -p PARTITION TOPIC"
@@ -94,7 +94,7 @@ static int check_files(struct restore *r, const char *dir, const struct rw_backu
         rw_backup_stored_name(&files->at[i], name);
         if (rc)
             return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY, "make a new backup; nothing was restored",
-                               "%s/%s is not what the manifest says: %s", dir, name,
+                               "%s/%s does not match the manifest: %s", dir, name,
                                rc == RW_E_CORRUPT ? "the checksum or size differs"
                                                   : rw_code_text(rc));
     }
@@ -141,11 +141,12 @@ static int check_not_shared(struct restore *r, const struct rw_backup_log *log, 
     r->is_member = !rw_cli_has(r->cli, "alone") && !r->backup.is_generation &&
                    rw_backup_is_of_member(&r->copy, from.s, log);
     if (r->is_member && !is_whole_node)
-        return rw_cli_fail(r->cli, RW_EXIT_FAILED,
-                           "start the node with an empty folder: it copies all from the others. If "
-                           "the whole cluster is lost, restore each node's whole data directory",
-                           "this is the backup of one of several controllers, whose logs must stay "
-                           "alike; nothing was restored");
+        return rw_cli_fail(
+            r->cli, RW_EXIT_FAILED,
+            "start the node with an empty directory: it replicates everything from the other "
+            "nodes. If the whole cluster is lost, restore each node's whole data directory",
+            "this is the backup of one of several controllers, whose logs must stay identical; "
+            "nothing was restored");
     /* `cluster backup` makes a metadata log of its own, which has never had voters. */
     r->begins_alone = !r->is_member && (rw_cli_has(r->cli, "alone") || !has_quorum_state(log));
     return RW_EXIT_OK;
@@ -271,7 +272,7 @@ static int restore_log(struct restore *r, const struct rw_backup_log *log, const
     if (!log->damaged)
         return RW_EXIT_OK;
     return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY, NULL,
-                       "%s: restored with the damage that the source had, in places: %" PRIu64,
+                       "%s: restored with the source's corruption; corrupt ranges: %" PRIu64,
                        dest.s, log->damaged);
 }
 
@@ -332,7 +333,7 @@ static int check_topic(struct restore *r, const struct rw_backup_log *log, const
             "start the broker without it: it copies the partition from the leader. If "
             "all replicas are lost, restore it to a DIR outside the data directory, "
             "then: " COPY_RECORDS,
-            "%s was not restored: it has %d replicas, which must stay alike", name, replicas);
+            "%s was not restored: it has %d replicas, which must stay identical", name, replicas);
     if (is_same)
         return RW_EXIT_OK;
     return rw_cli_fail(r->cli, exists ? RW_EXIT_EXISTS : RW_EXIT_NOT_FOUND,
@@ -369,8 +370,8 @@ static int leave_metadata(struct restore *r, const char *data_dir)
         return restore_failed(r, data_dir, rc);
     rw_cli_note(r->cli,
                 "this is one of several controllers. Restore the other nodes too, and then start "
-                "all together. If they still run, empty %s instead: the node copies all from them. "
-                "If this backup is all that is left, restore it with --alone",
+                "all together. If they still run, empty %s instead: the node replicates everything "
+                "from them. If this backup is all that is left, restore it with --alone",
                 data_dir);
     if (has_tiered_topics(data_dir))
         rw_cli_note(r->cli, ONLY_READS);
@@ -396,8 +397,9 @@ static int renew_metadata(struct restore *r, const struct rw_backup_log *log, co
     if (!rc && is_tiered)
         rw_cli_note(r->cli, ONLY_READS);
     if (!rc && r->begins_alone)
-        rw_cli_note(r->cli, "the restored node is the only voter. For a cluster: start it first, "
-                            "then the others with empty folders, and run 'rollway cluster grow'");
+        rw_cli_note(r->cli,
+                    "the restored node is the only voter. For a cluster: start it first, then the "
+                    "others with empty directories, and run 'rollway cluster grow'");
     return rc ? restore_failed(r, log->name, rc) : RW_EXIT_OK;
 }
 
@@ -424,9 +426,8 @@ struct overtaken {
 static void name_reader(void *arg, const struct rw_restore_reader *reader)
 {
     const struct overtaken *o = arg;
-    rw_cli_note(o->cli, "%s: the %s %s stands at offset %" PRId64 ", beyond the end %" PRId64,
-                o->name, reader->is_queue ? "queue" : "group", reader->group, reader->offset,
-                o->end);
+    rw_cli_note(o->cli, "%s: the %s %s is at offset %" PRId64 ", beyond the end %" PRId64, o->name,
+                reader->is_queue ? "queue" : "group", reader->group, reader->offset, o->end);
 }
 
 /* Returns the furthest offset. */
@@ -442,11 +443,11 @@ static int64_t name_readers(struct restore *r, const struct rw_restore_readers *
 
 static void advise_reset(struct restore *r, const char *name, int64_t end)
 {
-    rw_cli_note(r->cli,
-                "%s: groups and queues that have read beyond offset %" PRId64
-                " would skip new records; "
-                "move them back with rollway group reset before producers write",
-                name, end);
+    rw_cli_note(
+        r->cli,
+        "%s: groups and queues that have read beyond offset %" PRId64
+        " would skip new records; rewind them with rollway group reset before producers write",
+        name, end);
 }
 
 static bool load_readers(struct restore *r, struct rw_restore_readers *readers, const char *dir)
@@ -454,7 +455,7 @@ static bool load_readers(struct restore *r, struct rw_restore_readers *readers, 
     struct rw_client_err err;
     const int rc = rw_restore_readers_load(readers, dir, &err);
     if (rc)
-        rw_cli_note(r->cli, "it is not known where all groups stand: %s", err.text);
+        rw_cli_note(r->cli, "the committed offsets of some groups are unknown: %s", err.text);
     return rc == RW_OK;
 }
 
@@ -496,8 +497,8 @@ static void name_groups_behind(struct restore *r, const struct rw_restore_reader
         rw_buf_printf(&list, "%s%s", k ? ", " : "", named[k]);
     }
     rw_cli_note(r->cli,
-                "groups go on where the backup has them, so one that writes to a tiered topic "
-                "may repeat what the bucket has: %s%s",
+                "groups resume at the backup's committed offsets, so one that writes to a tiered "
+                "topic may duplicate records in the bucket: %s%s",
                 rw_buf_cstr(&list), n == NAMED_MAX ? ", ..." : "");
     rw_buf_deinit(&list);
 }
@@ -882,9 +883,10 @@ static int restore_from(struct restore *r, const char *dir, const char *dest)
     rw_progress_end(&r->progress);
     if (exit_code || !r->backup.is_incomplete)
         return exit_code;
-    return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY,
-                       "if the source still exists, back it up again; that says what is missing",
-                       "%s is restored, but the backup was incomplete when it was made", dest);
+    return rw_cli_fail(
+        r->cli, RW_EXIT_UNHEALTHY,
+        "if the source still exists, back it up again; the backup reports what is missing",
+        "%s is restored, but the backup was incomplete when it was made", dest);
 }
 
 static int run_restore(struct rw_cli *cli)
@@ -911,7 +913,7 @@ static const struct rw_option restore_options[] = {
      "the other controllers are lost: this one becomes the only voter", NULL},
     RW_OPTIONS_OF_GENERATION,
     RW_OPTION_PASSPHRASE,
-    {"no-users", 0, RW_OPT_FLAG, NULL, "leave a generation's encrypted users out", NULL},
+    {"no-users", 0, RW_OPT_FLAG, NULL, "skip a generation's encrypted users", NULL},
     RW_OPTIONS_OF_BUCKET,
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
@@ -931,23 +933,19 @@ const struct rw_command rw_cmd_log_restore = {
     .operands_complete = "dir",
     .operands_min = 2,
     .operands_max = 2,
-    .summary = "bring logs back from a backup",
-    .text =
-        "BACKUP is what rollway log backup or cluster backup made, or BACKUP/LOG for one log of "
-        "it. Every file is "
-        "checked against the manifest before the first is copied. DIR must not exist, or be empty. "
-        "Indexes are made again; records that had been deleted stay deleted.\n"
-        "\n"
-        "A log gets its name when it is complete. A broker does not start on a data directory "
-        "until all of it is there; what was interrupted is done again by the same command. A log "
-        "that goes into a data directory is noted in its checkpoints, so its broker must not "
-        "run. Its topic must exist there with the same id.\n"
-        "\n"
-        "A single log that other nodes replicate is refused: a node that starts without it copies "
-        "it. Restore the data directory of a cluster's node only if all nodes have lost theirs.\n"
-        "\n"
-        "The exit status is 8 when the log was damaged when it was backed up, or the backup has "
-        "reported records that it lacks: all that it has is restored.",
+    .summary = "restore logs from a backup",
+    .text = "BACKUP is a backup made by rollway log backup or cluster backup, or BACKUP/LOG for "
+            "one of its logs. Every file is checked against the manifest before any is copied. DIR "
+            "must be empty or not exist. Indexes are rebuilt; deleted records stay deleted.\n\n"
+            "A log gets its final name only when it is complete, and a broker does not start on a "
+            "partly restored data directory. After an interruption, run the same command again. "
+            "Restoring a log into a data directory updates that directory's checkpoints, so its "
+            "broker must be stopped. The topic must exist there with the same id.\n\n"
+            "A single log that other nodes replicate is rejected: start the node without the log, "
+            "and it replicates the log again. Restore the data directory of a cluster's node only "
+            "if all nodes have lost theirs.\n\n"
+            "The exit code is 8 if the log was corrupt when it was backed up, or if the backup "
+            "reported missing records. Everything in the backup is still restored.",
     .options = restore_options,
     .examples = restore_examples,
     .local = true,

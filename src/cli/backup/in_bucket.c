@@ -205,7 +205,8 @@ static int judge_locks(const char *fresh, struct rw_err *ret_err)
         if (rc)
             return rc;
         if (l.now_ms < 0)
-            return rw_err_set(ret_err, RW_E_IO, "the store does not list what it was given");
+            return rw_err_set(ret_err, RW_E_IO,
+                              "the object store does not list an object that was just written");
         if (lock.own.s[0] && l.old_ms < 0)
             return rw_err_set(ret_err, RW_E_LOCKED, "another backup has taken over meanwhile");
         if (l.rival_ms < 0 || (lock.own.s[0] && l.now_ms - l.old_ms < LEASE_MS))
@@ -233,7 +234,7 @@ static int renew_lock(void)
     const struct rw_env *env = rw_os_env();
     const int64_t next_ms = rw_wall_ms(env->clock) + RENEW_MS;
     struct rw_bucket_call put = {.verb = RW_BUCKET_PUT, .parts = &empty, .n_parts = 1};
-    struct rw_err why = {.text = "the lock cannot be put"};
+    struct rw_err why = {.text = "the lock cannot be written"};
     struct rw_path fresh;
     lock.renew_ms = 0;
     snprintf(fresh.s, sizeof(fresh.s), "%.900s%016" PRIx64, lock.stem.s, rw_rand_u64(env->rand));
@@ -256,7 +257,8 @@ int rw_in_bucket_lock(const char *dir, bool waits)
     int rc = rw_path_join(&lock.stem, dir, LOCK_NAME, NULL);
     rc = rc ? rc : renew_lock();
     if (waits && rc == RW_E_LOCKED)
-        rw_cli_note(command, "another backup has the lock; waiting until it ends or runs out");
+        rw_cli_note(command,
+                    "another backup has the lock; waiting until it is released or expires");
     const int64_t until_ms = rw_wall_ms(rw_os_env()->clock) + LEASE_MS + RENEW_MS;
     while (waits && rc == RW_E_LOCKED && rw_wall_ms(rw_os_env()->clock) < until_ms) {
         (void)sleep(1); /* a signal ends the next call */

@@ -9,12 +9,13 @@
 #include "cli/metrics_server.h"
 
 #define RW_OPTIONS_OF_MIRROR                                                                       \
-    {"from-config", 0, RW_OPT_STRING, "FILE", "the source's login and TLS, as --command-config",   \
-     "file"},                                                                                      \
-        {"exclude", 0, RW_OPT_LIST, "PATTERN", "leave out these topics; * is any text", NULL},     \
-        {"no-groups", 0, RW_OPT_FLAG, NULL, "leave groups and queues out", NULL},                  \
     {                                                                                              \
-        "no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL                          \
+        "from-config", 0, RW_OPT_STRING, "FILE", "source's SASL and TLS, as --command-config",     \
+        "file"},                                                                                   \
+        {"exclude", 0, RW_OPT_LIST, "PATTERN", "skip these topics; * matches any text", NULL},     \
+        {"no-groups", 0, RW_OPT_FLAG, NULL, "skip groups and queues", NULL},                       \
+    {                                                                                              \
+        "no-schemas", 0, RW_OPT_FLAG, NULL, "skip schemas", NULL                                   \
     }
 
 struct rw_mirror_client {

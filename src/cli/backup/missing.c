@@ -31,7 +31,7 @@ static int report_loss(const struct search *s, const char *name, const char *why
 
 static int report_doubt(const struct search *s, const char *name, const char *unless)
 {
-    rw_cli_note(s->cli, "%s/%s had records and is missing, which is right only if %s%s", s->dir,
+    rw_cli_note(s->cli, "%s/%s had records and is missing, which is expected only if %s%s", s->dir,
                 name, unless, rw_backup_find(s->now, name) ? "; its last copy is kept" : "");
     return RW_EXIT_OK;
 }
@@ -61,8 +61,9 @@ int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct r
                            dir);
     }
     if (!has_metadata)
-        rw_cli_note(cli,
-                    "%s has no metadata log, which is right only for a node that is no controller",
-                    dir);
+        rw_cli_note(
+            cli,
+            "%s has no metadata log, which is expected only for a node that is not a controller",
+            dir);
     return rw_absent_report(cli, inv, has_metadata, report_absent, &s);
 }

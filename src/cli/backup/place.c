@@ -60,14 +60,14 @@ int rw_backup_place_fail(const struct rw_backup_place *place, const char *what, 
     const char *path = place->path.s;
     if (code == RW_E_CANCELED)
         return rw_cli_fail(cli, RW_EXIT_INTERRUPTED, NULL,
-                           "interrupted; done again, the command goes on");
+                           "interrupted; run the command again to resume");
     if (rw_in_bucket_failure())
         return rw_cli_fail(cli, code == RW_E_LOCKED ? RW_EXIT_EXISTS : rw_cli_exit_of(code), NULL,
                            "%s: %s: %s", path, what, rw_in_bucket_failure());
     if (code == RW_E_CORRUPT || code == RW_E_NOT_FOUND)
         return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
                            "rollway backup verify shows which generations are whole",
-                           "%s: %s is damaged or missing", path, what);
+                           "%s: %s is corrupt or missing", path, what);
     if (code == RW_E_UNSUPPORTED)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s: another version of rollway has made %s",
                            path, what);
@@ -78,7 +78,7 @@ int rw_backup_place_fail(const struct rw_backup_place *place, const char *what, 
 int rw_backup_prepare_folder(struct rw_cli *cli, const struct rw_backup_copy *c, const char *dir)
 {
     if (rw_log_is_log_dir(dir) || rw_log_is_data_dir(dir))
-        return rw_cli_fail(cli, RW_EXIT_EXISTS, "give a directory for backups alone",
+        return rw_cli_fail(cli, RW_EXIT_EXISTS, "give a directory that holds only backups",
                            "%s holds a log", dir);
     const int rc = rw_backup_make_dir(c, dir);
     return rc ? rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error()) : RW_EXIT_OK;

@@ -24,8 +24,8 @@ int rw_keep_rule_read(struct rw_cli *cli, struct rw_keep_rule *ret_rule)
     if (span &&
         rw_typed_span(rw_str(span), RW_SPAN_TO_KEEP, &ret_rule->within_ms) != RW_TYPED_CLEAR) {
         fprintf(stderr,
-                "warning: --keep-within %s may mean far more than it is read as, so every "
-                "generation is kept; write days as 30d, and minutes as 30min\n",
+                "warning: --keep-within %s is ambiguous, so every generation is kept; write days "
+                "as 30d, and minutes as 30min\n",
                 span);
         ret_rule->within_ms = INT64_MAX;
     }
@@ -37,17 +37,18 @@ static int refuse(struct rw_cli *cli, int refusal, const char *id)
     static const struct {
         const char *before, *after, *hint;
     } words[] = {
-        [RW_PRUNE_NOT_WHOLE] = {"", "is not whole", "make a new backup with --verify first"},
-        [RW_PRUNE_BAD_MANIFEST] = {"the manifest of ", "is damaged",
-                                   "give it up with rollway backup prune --forget"},
+        [RW_PRUNE_NOT_WHOLE] = {"", "is incomplete", "make a new backup with --verify first"},
+        [RW_PRUNE_BAD_MANIFEST] = {"the manifest of ", "is corrupt",
+                                   "remove it with rollway backup prune --forget"},
         [RW_PRUNE_IN_FUTURE] =
-            {"", "lies in the future",
+            {"", "is dated in the future",
              "set the clock, or remove such generations with rollway backup prune --forget"},
-        [RW_PRUNE_NO_SUCCESSOR] = {"what would stay after ", "is damaged",
+        [RW_PRUNE_NO_SUCCESSOR] = {"the generation that would replace ", "is corrupt",
                                    "a backup with --verify fetches it again"},
     };
     if (refusal == RW_PRUNE_NONE_LEFT)
-        return rw_cli_fail(cli, RW_EXIT_FAILED, "to be rid of the backup, delete it yourself",
+        return rw_cli_fail(cli, RW_EXIT_FAILED,
+                           "to remove the whole backup, delete its files yourself",
                            "nothing was removed, because no generation would be left");
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, words[refusal].hint,
                        "nothing was removed, because %sgeneration %s %s", words[refusal].before, id,
@@ -76,7 +77,7 @@ static int prune_all(struct rw_backup_place *place, struct rw_pruning *p, bool i
     rc = rc ? rc : spare_pinned(p);
     rc = rc || is_dry ? rc : rw_prune_carry_out(p);
     if (rc < 0)
-        return rw_backup_place_fail(place, "what is to be removed", rc);
+        return rw_backup_place_fail(place, "the files to remove", rc);
     return rc ? refuse(place->cli, rc, p->all.at[p->culprit].id) : RW_EXIT_OK;
 }
 

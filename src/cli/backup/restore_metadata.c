@@ -50,8 +50,8 @@ static int add_inherited(struct rw_cli *cli, const struct rw_meta *meta,
         rc = rw_text_begins(rw_str(t->name), "__") ? RW_OK : add_to_topic(t, manifest, list);
     for (size_t at = 0; !rc && next_inherited(manifest, &at, &k);)
         rw_cli_note(cli,
-                    "%.*s=%.*s was a broker's setting. Topics keep it, unless the new broker has "
-                    "one that deletes no more records",
+                    "%.*s=%.*s was a broker's setting. Topics keep it, unless the new broker has a "
+                    "value that retains at least as many records",
                     k.name.n, k.name.p, k.value.n, k.value.p);
     return rc;
 }

@@ -68,7 +68,7 @@ int rw_backup_set_aside(struct rw_cli *cli, struct rw_backup_copy *c,
         rc = link_or_copy(c, dir, ret_path->s, &log->files.at[i]);
         /* A file that the backup itself has lost must not stop all later backups. */
         if (rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT) {
-            rw_cli_note(cli, "%s lacks %s, which is missing or damaged in the last backup",
+            rw_cli_note(cli, "%s lacks %s, which is missing or corrupt in the last backup",
                         ret_path->s, log->files.at[i].name);
             rc = RW_OK;
         }

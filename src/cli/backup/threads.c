@@ -44,7 +44,7 @@ int rw_copiers_count(struct rw_cli *cli, int *ret_n)
         rw_threads_that_fit(rw_os_cores(), (int64_t)(rw_os_memory_bytes() / 2), MEMORY_BYTES);
     const int64_t n = rw_cli_int(cli, "threads", rw_min(usual, USUAL_MAX));
     if (n < 1 || n > RW_COPIERS_MAX)
-        return rw_cli_usage(cli, "--threads is from 1 to %d", RW_COPIERS_MAX);
+        return rw_cli_usage(cli, "--threads must be from 1 to %d", RW_COPIERS_MAX);
     *ret_n = (int)n;
     return RW_EXIT_OK;
 }

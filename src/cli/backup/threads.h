@@ -6,8 +6,7 @@
 
 #define RW_OPTION_COPIERS                                                                          \
     {                                                                                              \
-        "threads", 0, RW_OPT_INT, "N", "partitions at once; default: one for each core, up to 8",  \
-            NULL                                                                                   \
+        "threads", 0, RW_OPT_INT, "N", "parallel partitions; default: one per core, up to 8", NULL \
     }
 
 /* By that option, or by the machine. Returns an exit code. */

@@ -30,7 +30,7 @@ static struct rw_str text_of(const struct rw_buf *b)
 int rw_backup_read_users(struct rw_backup_place *place, const struct rw_loaded_generation *g,
                          struct rw_meta_records *list)
 {
-    static const char hint[] = "give the backup's --passphrase-file, or go on with --no-users";
+    static const char hint[] = "give the backup's --passphrase-file, or continue with --no-users";
     struct rw_cli *cli = place->cli;
     struct rw_buf passphrase = {0}, sealed = {0}, lines = {0};
     struct rw_err err;

@@ -10,7 +10,9 @@
 #define RW_OPTION_PASSPHRASE                                                                       \
     {                                                                                              \
         "passphrase-file", 0, RW_OPT_STRING, "FILE",                                               \
-            "its first line encrypts the users; default: $ROLLWAY_BACKUP_PASSPHRASE", "file"       \
+            "file whose first line is the passphrase for the users' credentials; default: "        \
+            "$ROLLWAY_BACKUP_PASSPHRASE",                                                          \
+            "file"                                                                                 \
     }
 
 /* By that option. `out` stays empty if none was given. */

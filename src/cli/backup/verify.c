@@ -3,7 +3,7 @@
 
 static void tell_damage(void *cli, const char *path)
 {
-    (void)rw_cli_fail(cli, RW_EXIT_UNHEALTHY, NULL, "%s is damaged or missing", path);
+    (void)rw_cli_fail(cli, RW_EXIT_UNHEALTHY, NULL, "%s is corrupt or missing", path);
 }
 
 struct rw_verifier rw_verifier_of(struct rw_backup_place *place)

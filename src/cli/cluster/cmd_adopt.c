@@ -39,14 +39,14 @@ static void check_level(struct check *x, struct rw_str name, int16_t level)
     const struct rw_feature *ours = rw_feature_find(name);
     if (!ours && level > 0)
         obstacle(x,
-                 "Rollway does not have the feature %.*s: end what uses it, then run "
-                 "`kafka-features disable --feature %.*s`",
+                 "Rollway does not have the feature %.*s: stop using it, then run `kafka-features "
+                 "disable --feature %.*s`",
                  name.n, name.p, name.n, name.p);
     else if (ours && level > ours->max && !rw_str_is(name, "metadata.version"))
         obstacle(x, "%.*s is %d: run `kafka-features downgrade --feature %.*s=%d`", name.n, name.p,
                  level, name.n, name.p, ours->max);
     else if (ours && (level < ours->min || level > ours->max))
-        obstacle(x, "%.*s is %d, and Rollway knows %d to %d", name.n, name.p, level, ours->min,
+        obstacle(x, "%.*s is %d, and Rollway supports %d to %d", name.n, name.p, level, ours->min,
                  ours->max);
 }
 
@@ -66,11 +66,11 @@ static int check_features(struct check *x)
     }
     if (m->n_finalized_features == 0)
         obstacle(x,
-                 "the cluster tells no features: if it has ZooKeeper, migrate it to KRaft first");
+                 "the cluster reports no features: if it has ZooKeeper, migrate it to KRaft first");
     else if (!voters_can_change)
-        obstacle(x, "the voters are fixed: run `kafka-features upgrade --feature kraft.version=1`, "
-                    "and put controller.quorum.bootstrap.servers in place of "
-                    "controller.quorum.voters");
+        obstacle(
+            x, "the quorum is static: run `kafka-features upgrade --feature kraft.version=1`, and "
+               "put controller.quorum.bootstrap.servers in place of controller.quorum.voters");
     return RW_OK;
 }
 
@@ -81,9 +81,9 @@ static int check_health(struct check *x)
     for (int i = 0; rc == RW_OK && i < h.problems.n; i++)
         obstacle(x, "%s", h.problems.of[i].text);
     if (rc == RW_OK && h.is_denied)
-        obstacle(x, "its health is not known: that needs the right to describe the cluster");
+        obstacle(x, "its health is not known: that needs permission to describe the cluster");
     if (rc == RW_OK && h.moving > 0)
-        obstacle(x, "partitions are being moved: wait until that has ended");
+        obstacle(x, "partitions are being reassigned: wait until that has finished");
     return rc;
 }
 
@@ -132,12 +132,11 @@ static int check_settings(struct check *x, int32_t broker)
     const struct rw_describe_configs_response_config *tokens =
         rw_settings_find(settings, "delegation.token.secret.key");
     if (tokens && tokens->config_source != RW_SOURCE_DEFAULT)
-        obstacle(x, "broker %d has delegation tokens, with which nobody can log in at Rollway",
-                 broker);
+        obstacle(x, "broker %d has delegation tokens, which Rollway does not support", broker);
     const struct rw_describe_configs_response_config *kerberos =
         rw_settings_find(settings, "sasl.kerberos.service.name");
     if (kerberos && kerberos->value.n > 0)
-        obstacle(x, "broker %d has Kerberos, with which nobody can log in at Rollway", broker);
+        obstacle(x, "broker %d has Kerberos, which Rollway does not support", broker);
     return RW_OK;
 }
 
@@ -159,8 +158,8 @@ static int check_groups(struct check *x, int32_t broker)
                 g->group_id.n, g->group_id.p);
         else if (rw_str_is(g->group_type, "share"))
             obstacle(x,
-                     "share group %.*s cannot move: let it read to the end, and delete it until "
-                     "the move is over",
+                     "share group %.*s cannot be migrated: let it read to the end, and delete it "
+                     "until the migration is over",
                      g->group_id.n, g->group_id.p);
     return RW_OK; /* an error in the answer is among the problems of health */
 }
@@ -172,8 +171,9 @@ static int check_broker(struct check *x, int32_t broker)
     if (rc)
         return rw_code_is_connection(rc) ? RW_OK : rc; /* a problem of health */
     if (!rw_admin_can_be_followed(conn))
-        obstacle(x, "broker %d is too old for Rollway's to copy from: upgrade it to Kafka 4",
-                 broker);
+        obstacle(
+            x, "broker %d is too old for Rollway brokers to replicate from: upgrade it to Kafka 4",
+            broker);
     rc = check_settings(x, broker);
     return rc ? rc : check_groups(x, broker);
 }
@@ -224,13 +224,13 @@ static int check_all(struct rw_cli *cli, struct rw_cli_client *client, struct rw
 static int run_adopt(struct rw_cli *cli)
 {
     if (!rw_cli_has(cli, "check"))
-        return rw_cli_usage(cli, "give --check: the move itself is made step by step, by starting "
-                                 "nodes and draining the old ones");
+        return rw_cli_usage(cli, "give --check: the migration itself is done step by step, by "
+                                 "starting nodes and draining the old ones");
     return rw_cli_with_client(cli, 120000, check_all);
 }
 
 static const struct rw_option options[] = {
-    {"check", 0, RW_OPT_FLAG, NULL, "say what stands in the way; nothing is changed", NULL},
+    {"check", 0, RW_OPT_FLAG, NULL, "list obstacles to the migration; change nothing", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
@@ -239,12 +239,13 @@ static const struct rw_example examples[] = {
 
 const struct rw_command rw_cmd_cluster_adopt = {
     .name = "cluster adopt",
-    .summary = "tell whether Rollway can take over a running Apache Kafka cluster",
-    .text = "Looks at features, health, tiered topics, plug-ins, and groups of kinds that cannot "
-            "move. Exit code 0: ready, 8: each obstacle has a line.\n\n"
-            "To move in, start Rollway brokers in that cluster, `rollway cluster drain` Kafka's, "
-            "stop and `rollway cluster remove` them, and exchange the voters one by one with "
-            "`rollway cluster quorum add` and `remove`. The same steps lead back.",
+    .summary = "check whether Rollway can take over an Apache Kafka cluster",
+    .text = "Checks features, health, tiered topics, plug-ins, and group types that cannot be "
+            "migrated. Exit code 0: ready, 8: not ready, with one line per obstacle.\n\n"
+            "To migrate, start Rollway brokers in the Kafka cluster. Run `rollway cluster drain` "
+            "for the Kafka brokers, stop them, and run `rollway cluster remove`. Then replace the "
+            "voters one by one with `rollway cluster quorum add` and `remove`. The same steps "
+            "migrate back to Kafka.",
     .options = options,
     .examples = examples,
     .run = run_adopt,

@@ -63,19 +63,21 @@ static int run_elect(struct rw_cli *cli)
 {
     const int status =
         rw_cli_has(cli, "unclean")
-            ? rw_cli_confirm(cli, "give up the records that only the replicas which are down have?")
+            ? rw_cli_confirm(
+                  cli, "accept the loss of records that exist only on replicas that are down?")
             : RW_EXIT_OK;
     return status ? status : rw_cli_with_client(cli, RW_CLI_TIMEOUT_MS, elect);
 }
 
 static const struct rw_option options[] = {
-    {"unclean", 0, RW_OPT_FLAG, NULL, "give partitions without a leader their best replica", NULL},
-    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
+    {"unclean", 0, RW_OPT_FLAG, NULL,
+     "elect the most complete running replica of each leaderless partition", NULL},
+    {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
     {"rollway cluster elect", "after a broker has come back and caught up"},
-    {"rollway cluster elect --unclean orders", "when the replicas that may lead are gone for good"},
+    {"rollway cluster elect --unclean orders", "when all eligible replicas are permanently lost"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_elect = {
@@ -84,11 +86,12 @@ const struct rw_command rw_cmd_cluster_elect = {
     .operands_complete = "topic",
     .operands_max = -1,
     .summary = "let the preferred replicas lead again",
-    .text = "Makes the first replica of each partition its leader, if it is in sync. Nothing is "
-            "lost by it. With auto.leader.rebalance.enable the controller does this by itself "
-            "from time to time.\n\nWith --unclean, each partition without a leader gets the "
-            "running replica that has most of its records. Records that this replica lacks are "
-            "lost. Another replica that returns with them moves them to a directory *-stray.",
+    .text = "Makes the preferred (first) replica of each partition its leader, if it is in sync. "
+            "No records are lost. With auto.leader.rebalance.enable the controller does this "
+            "periodically.\n\n"
+            "With --unclean, each partition without a leader elects the running replica that has "
+            "the most records. Records that this replica lacks are lost. If another replica "
+            "returns with those records, it moves them to a *-stray directory.",
     .options = options,
     .examples = examples,
     .run = run_elect,

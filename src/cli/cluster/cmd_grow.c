@@ -10,7 +10,8 @@
 enum { REPLICAS = 3, VOTERS = 3, BROKERS_WITHIN_MS = 30000 };
 
 #define FOUNDER_TEXT                                                                               \
-    "node %d must not found a second cluster when it loses its disk: give it cluster.id=%s and "   \
+    "node %d must not bootstrap a second cluster when it loses its disk: give it cluster.id=%s "   \
+    "and "                                                                                         \
     "all voters in controller.quorum.bootstrap.servers, in place of controller.quorum.voters"
 
 /* The new nodes may have been started a moment ago. */
@@ -23,7 +24,7 @@ static int await_brokers(struct rw_cli *cli, struct rw_cli_client *c, struct rw_
         rc = rw_cli_has(cli, "dry") ? RW_E_TIMEOUT : rw_admin_await_brokers(&c->admin, wanted);
         if (rc == RW_E_TIMEOUT)
             return rw_cli_fail(cli, RW_EXIT_FAILED,
-                               "start the new nodes first; their logs tell why they do not join",
+                               "start the new nodes first; their logs show why they do not join",
                                "%d replicas need as many brokers, and the cluster has %d",
                                (int)wanted, c->cluster->n_nodes);
     }
@@ -75,8 +76,8 @@ static int add_voters(struct rw_survey *s)
         willing += can_become_voter(s, &q.members[i]);
     }
     if (voters + willing < VOTERS) {
-        rw_cli_note(cli, "the metadata will not survive the loss of a node: that needs three with "
-                         "controller in their process.roles");
+        rw_cli_note(cli, "the metadata will not survive the loss of a node: that needs three nodes "
+                         "with controller in their process.roles");
         return RW_OK;
     }
     for (int32_t i = 0; i < q.n && q.members[i].is_voter && rc == RW_OK; i++)
@@ -149,13 +150,13 @@ static int run_grow(struct rw_cli *cli)
 {
     const int64_t replicas = rw_cli_int(cli, "replicas", REPLICAS);
     if (replicas < 1 || replicas > RW_REPLICAS_MAX)
-        return rw_cli_usage(cli, "--replicas is 1 to %d", RW_REPLICAS_MAX);
+        return rw_cli_usage(cli, "--replicas must be from 1 to %d", RW_REPLICAS_MAX);
     const int exit_code = rw_cli_with_client(cli, BROKERS_WITHIN_MS, await_brokers);
     return exit_code ? exit_code : rw_with_survey(cli, grow);
 }
 
 static const struct rw_option options[] = {
-    {"replicas", 'r', RW_OPT_INT, "N", "of every partition, at least (default 3)", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "minimum replicas of every partition (default 3)", NULL},
     RW_OPTION_DRY_MOVES,
     RW_OPTION_LIMIT,
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
@@ -166,11 +167,12 @@ static const struct rw_example examples[] = {
 
 const struct rw_command rw_cmd_cluster_grow = {
     .name = "cluster grow",
-    .summary = "make a cluster of one node and the empty ones beside it",
-    .text = "Makes the new nodes voters of the quorum, gives every partition three replicas, those "
-            "of groups, transactions and queues too, "
-            "and spreads the leaders. At the end it sets min.insync.replicas to 2, unless that was "
-            "set. It refuses while the settings of a voter name no other voter.\n\n" RW_MOVES_TEXT,
+    .summary = "expand a single node into a replicated cluster",
+    .text =
+        "Makes the newly joined nodes voters of the metadata quorum, gives every partition three "
+        "replicas, and balances the leaders. This includes the internal topics of groups, "
+        "transactions and queues. Finally it sets min.insync.replicas to 2, unless that is already "
+        "set. The command fails if a voter's settings list no other voter.\n\n" RW_MOVES_TEXT,
     .options = options,
     .examples = examples,
     .run = run_grow,

@@ -117,28 +117,25 @@ static int run_health(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"watch", 'w', RW_OPT_FLAG, NULL, "look again every two seconds", NULL},
-    {"exit-when-healthy", 'e', RW_OPT_FLAG, NULL, "wait until all is well (at most --timeout)",
-     NULL},
+    {"watch", 'w', RW_OPT_FLAG, NULL, "refresh every two seconds", NULL},
+    {"exit-when-healthy", 'e', RW_OPT_FLAG, NULL,
+     "wait until the cluster is healthy (at most --timeout)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_health = {
     .name = "cluster health",
-    .summary = "tell whether all brokers and partitions are well",
-    .text =
-        "Exit code 0: healthy, 8: not, 3: no broker can be reached, 4: no problem is seen, but "
-        "the user may not describe the cluster. Each problem gets a line: a "
-        "broker that is down, behind, or cannot be reached under the address that it advertises, "
-        "what a node reports about itself, such as a disk that hangs or is full, a "
-        "controller that does not answer, a coordinator that "
-        "cannot load, and partitions that are offline, without a leader, below "
-        "min.insync.replicas or under-replicated. Warnings and notes do not change the exit code. "
-        "A listener beyond loopback that asks for no login, a quorum of two voters, two replicas "
-        "in one rack, missing production settings, alert rules without a receiver, "
-        "and topics with too few replicas or min.insync.replicas=1 get a "
-        "warning; partitions that are being moved, a broker in maintenance and a rollway.version "
-        "that is not raised get a "
-        "note.",
+    .summary = "check the health of all brokers and partitions",
+    .text = "Exit code 0: healthy, 8: unhealthy, 3: no broker can be reached, 4: no problem was "
+            "found, but the user may not describe the cluster.\n\n"
+            "Each problem is printed on one line: a broker that is down, lagging, or unreachable "
+            "at its advertised address; a fault that a node reports, such as a stalled or full "
+            "disk; an unresponsive controller; a coordinator that cannot load; and partitions that "
+            "are offline, leaderless, below min.insync.replicas or under-replicated.\n\n"
+            "Warnings and notes do not change the exit code. Warnings cover a non-loopback "
+            "listener without authentication, a quorum of two voters, two replicas in one rack, "
+            "missing production settings, alert rules without a receiver, and topics with too few "
+            "replicas or min.insync.replicas=1. Notes cover running reassignments, a broker in "
+            "maintenance, and a rollway.version that has not been raised.",
     .options = options,
     .run = run_health,
 };

@@ -55,7 +55,7 @@ static int look_at_cluster(struct rw_cli_client *c, struct rw_arena *arena, cons
     if (rc || (*ret_told = rw_cli_ask_maintenance(c, true, arena)))
         return rc;
     return rw_client_fail(&c->err, RW_E_UNSUPPORTED,
-                          "no broker that answers has maintenance mode: they are Apache Kafka's, "
+                          "no reachable broker supports maintenance mode: they run Apache Kafka, "
                           "or an older Rollway");
 }
 
@@ -90,7 +90,7 @@ static int change_mode(struct rw_cli_client *c, struct rw_arena *arena, bool is_
     const answer *told = NULL;
     int64_t id;
     if (!rw_units_parse_int(rw_str(rw_cli_operand(c->cli, 0)), &id) || id < 0 || id > INT32_MAX)
-        return rw_cli_usage(c->cli, "'%s' is no node id", rw_cli_operand(c->cli, 0));
+        return rw_cli_usage(c->cli, "'%s' is not a node id", rw_cli_operand(c->cli, 0));
     int rc = look_at_cluster(c, arena, &told);
     bool is_known = false;
     for (int32_t i = 0; told && i < told->n_brokers; i++)
@@ -237,11 +237,11 @@ const struct rw_command rw_cmd_cluster_maintenance_on = {
     .operands = "NODE",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "hand a broker's leaders over, and keep its replicas",
-    .text = "The broker goes on following, and leads only what no other replica in sync can. This "
-            "holds through restarts, until `rollway cluster maintenance off`. The command waits "
-            "for the leaders to move, and ends with 7 if they have not in time. Whether the broker "
-            "may be stopped, `rollway cluster may-stop` tells.",
+    .summary = "move leadership off a broker, and keep its replicas",
+    .text = "The broker continues to replicate, and leads only partitions that no other in-sync "
+            "replica can lead. The mode persists across restarts, until `rollway cluster "
+            "maintenance off`. The command waits for leadership to move, and exits with code 7 on "
+            "a timeout. Use `rollway cluster may-stop` to check whether the broker can be stopped.",
     .examples = examples,
     .run_with_client = begin_maintenance,
     .timeout_ms = TIMEOUT_MS,
@@ -254,7 +254,8 @@ const struct rw_command rw_cmd_cluster_maintenance_off = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "let a broker lead again",
-    .text = "It takes over the partitions whose first replica it is, as far as it is in sync.",
+    .text = "The broker becomes the leader of each partition for which it is the preferred replica "
+            "and is in sync.",
     .run_with_client = end_maintenance,
     .timeout_ms = TIMEOUT_MS,
 };

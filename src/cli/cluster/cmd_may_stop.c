@@ -94,7 +94,7 @@ static int answer_may_stop(struct rw_cli *cli, struct rw_cli_client *c, struct r
 {
     int64_t node;
     if (!rw_units_parse_int(rw_str(rw_cli_operand(cli, 0)), &node) || node < 0 || node > INT32_MAX)
-        return rw_cli_usage(cli, "'%s' is no node id", rw_cli_operand(cli, 0));
+        return rw_cli_usage(cli, "'%s' is not a node id", rw_cli_operand(cli, 0));
     return look_until_yes(c, arena, (int32_t)node, rw_cli_out(cli));
 }
 
@@ -104,9 +104,11 @@ static int run_may_stop(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"wait", 'w', RW_OPT_FLAG, NULL, "wait for a yes (at most --timeout, or ten minutes)", NULL},
+    {"wait", 'w', RW_OPT_FLAG, NULL,
+     "wait until the node may stop (at most --timeout, or ten minutes)", NULL},
     {"accept-unavoidable", 0, RW_OPT_FLAG, NULL,
-     "say yes although what has too few replicas or voters would stop", NULL},
+     "accept an outage of partitions or a quorum that have too few replicas or voters to avoid one",
+     NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
@@ -119,11 +121,11 @@ const struct rw_command rw_cmd_cluster_may_stop = {
     .operands = "NODE",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "tell whether writes and the quorum would go on without a node",
+    .summary = "check whether a node can stop without an outage",
     .text = "Exit code 0: yes, 8: no, 5: there is no such node, 3: no broker can be reached. The "
             "answer is yes if each partition of the node keeps min.insync.replicas replicas in "
-            "sync, and the quorum a majority of its voters. Only nodes that are heard from while "
-            "the command runs are counted. If something cannot be found out, the answer is no. A "
+            "sync, and the quorum keeps a majority of its voters. Only nodes that respond while "
+            "the command runs are counted. If something cannot be determined, the answer is no. A "
             "yes reserves nothing, so ask about one node at a time.",
     .options = options,
     .examples = examples,

@@ -75,15 +75,16 @@ static int run_moves(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"watch", 'w', RW_OPT_FLAG, NULL, "look again every two seconds, until nothing moves", NULL},
+    {"watch", 'w', RW_OPT_FLAG, NULL, "refresh every two seconds, until all reassignments finish",
+     NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_moves = {
     .name = "cluster moves",
-    .summary = "list the partitions that are being moved, with their progress",
-    .text = "Lists every reassignment, whether a command, the cluster itself or a tool of Apache "
-            "Kafka has begun it. Progress is the size of the new replicas against the leader's. "
-            "A move that cannot go on names its obstacle.",
+    .summary = "list partition reassignments and their progress",
+    .text = "Lists every reassignment, whether it was started by a command, by the cluster itself "
+            "or by an Apache Kafka tool. Progress is the size of the new replicas relative to the "
+            "leader's. For a blocked reassignment, the cause is shown.",
     .options = options,
     .run = run_moves,
 };

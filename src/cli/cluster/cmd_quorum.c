@@ -68,9 +68,9 @@ static int show_views(struct rw_cli *cli, const struct rw_cli_views *views)
     if (views->has_leader)
         return RW_EXIT_OK;
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
-                       "start the other voters, and see that they reach each other; if most have "
-                       "lost their data, see 'rollway cluster quorum recover'",
-                       "no voter that answers leads the quorum");
+                       "start the other voters, and check that they reach each other; if a "
+                       "majority have lost their data, see 'rollway cluster quorum recover'",
+                       "no reachable voter leads the quorum");
 }
 
 static int show_quorum(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
@@ -107,7 +107,7 @@ static int change_each(struct rw_cli_client *c, struct rw_arena *arena, bool is_
     const int n = rw_cli_operand_count(c->cli);
     for (int i = 0; i < n; i++)
         if (node_named(c->cli, i) < 0)
-            return rw_cli_usage(c->cli, "'%s' is no node id", rw_cli_operand(c->cli, i));
+            return rw_cli_usage(c->cli, "'%s' is not a node id", rw_cli_operand(c->cli, i));
     struct rw_json j;
     int rc = RW_OK;
     if (rw_cli_json(c->cli))
@@ -144,13 +144,12 @@ static int remove_voters(struct rw_cli *cli, struct rw_cli_client *c, struct rw_
 
 const struct rw_command rw_cmd_cluster_quorum_show = {
     .name = "cluster quorum show",
-    .summary = "show who votes on the metadata, and who leads",
-    .text =
-        "Lists the voters of the metadata quorum, and the observers that only follow its log. "
-        "LAG counts the committed records that a node lacks.\n\n"
-        "Without a leader it shows what each voter knows by itself, and ends with status 8. A node "
-        "that has started since then serves no clients: give the address of its controller's "
-        "listener.",
+    .summary = "show the metadata quorum's voters and leader",
+    .text = "Lists the voters of the metadata quorum, and the observers that only follow its log. "
+            "LAG counts the committed records that a node lacks.\n\n"
+            "Without a leader it shows each voter's local state, and exits with code 8. A node "
+            "that was started while there is no leader serves no clients: give the address of its "
+            "controller listener.",
     .examples = (const struct rw_example[]){{"rollway cluster quorum show", "before a restart"},
                                             {NULL, NULL}},
     .run_with_client = show_quorum,
@@ -163,9 +162,9 @@ const struct rw_command rw_cmd_cluster_quorum_add = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "make nodes voters of the metadata quorum",
-    .text = "Each node must be running with controller in its process.roles, and name the quorum "
+    .text = "Each node must be running with controller in its process.roles, and list the voters "
             "in controller.quorum.bootstrap.servers. It becomes a voter when it has caught up. "
-            "Three voters survive the loss of one, five that of two; two survive none.",
+            "Three voters tolerate one failure, and five tolerate two. Two voters tolerate none.",
     .examples =
         (const struct rw_example[]){{"rollway cluster quorum add 2 3", "from one voter to three"},
                                     {NULL, NULL}},
@@ -178,12 +177,12 @@ const struct rw_command rw_cmd_cluster_quorum_remove = {
     .operands = "NODE...",
     .operands_min = 1,
     .operands_max = -1,
-    .summary = "take nodes out of the metadata quorum",
-    .text = "A node may be running or not, and may be the leader. If it runs, it goes on as an "
-            "observer, and its broker as before.",
+    .summary = "remove voters from the metadata quorum",
+    .text = "The node may be running or stopped, and may be the leader. A running node continues "
+            "as an observer, and its broker role is not affected.",
     .examples =
         (const struct rw_example[]){
-            {"rollway cluster quorum remove 3", "before node 3 goes for good"}, {NULL, NULL}},
+            {"rollway cluster quorum remove 3", "before decommissioning node 3"}, {NULL, NULL}},
     .run_with_client = remove_voters,
     .timeout_ms = TIMEOUT_MS,
 };

@@ -22,7 +22,7 @@ static int rebalance(struct rw_survey *s)
     if (rw_cli_has(cli, "cancel"))
         return rw_moves_cancel(s);
     if (s->drained.n < 0)
-        rw_cli_note(cli, "brokers were drained, but no Rollway broker runs to tell which");
+        rw_cli_note(cli, "brokers were drained, but no Rollway broker is running to list them");
     for (struct rw_host *h = s->layout.hosts; h < s->layout.hosts + s->layout.n_hosts; h++)
         if (rw_drained_has(s->drained, h->id))
             h->state = RW_HOST_LEAVES;
@@ -50,7 +50,7 @@ static int read_brokers(struct rw_cli *cli, struct rw_ids *ret_ids)
         const char *text = rw_cli_operand(cli, ret_ids->n);
         int64_t id;
         if (!rw_units_parse_int(rw_str(text), &id) || id < 0 || id > INT32_MAX)
-            return rw_cli_usage(cli, "a broker is named by its node.id, not \"%s\"", text);
+            return rw_cli_usage(cli, "a broker is identified by its node.id, not \"%s\"", text);
         ret_ids->id[ret_ids->n] = (int32_t)id;
     }
     return RW_EXIT_OK;
@@ -128,7 +128,7 @@ static int drain(struct rw_survey *s)
         return undo_drain(s, &brokers);
     for (int32_t i = 0; i < brokers.n; i++)
         if (!rw_layout_host(&s->layout, brokers.id[i]))
-            return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "`rollway cluster info` names the brokers",
+            return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "`rollway cluster info` lists the brokers",
                                "broker %d does not run and has no replicas", brokers.id[i]);
     return empty_brokers(s, &brokers);
 }
@@ -149,7 +149,7 @@ static int unregister(struct rw_survey *s, int32_t broker)
     if (m->error_code && m->error_code != RW_KERR_BROKER_ID_NOT_REGISTERED)
         return rw_client_fail_kafka(&s->client->err, m->error_code, m->error_message.p,
                                     m->error_message.n, "remove the broker");
-    rw_cli_note(s->client->cli, "broker %d is removed; its folder may be deleted", broker);
+    rw_cli_note(s->client->cli, "broker %d is removed; its directory may be deleted", broker);
     return RW_OK;
 }
 
@@ -168,7 +168,7 @@ static int take_vote(struct rw_survey *s, int32_t broker)
     if (votes && rc == RW_OK)
         rw_cli_note(
             s->client->cli,
-            "node %d was a voter, and %d are left: `rollway cluster quorum add` makes another",
+            "node %d was a voter, and %d are left: `rollway cluster quorum add` adds another",
             broker, voters - 1);
     return rc;
 }
@@ -220,22 +220,22 @@ static const struct rw_option rebalance_options[] = {
     RW_OPTION_DRY_MOVES,
     RW_OPTION_LIMIT,
     {"cancel", 0, RW_OPT_FLAG, NULL,
-     "take back all moves that have not ended; exit code 7 if any is refused", NULL},
+     "cancel all unfinished reassignments; exit code 7 if any cancellation is rejected", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example rebalance_examples[] = {
-    {"rollway cluster rebalance --dry", "what a new broker would get"},
-    {"rollway cluster rebalance --limit 50MiB", "and give it that"},
+    {"rollway cluster rebalance --dry", "preview the reassignments"},
+    {"rollway cluster rebalance --limit 50MiB", "run them"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_rebalance = {
     .name = "cluster rebalance",
     .summary = "spread replicas, leaders and bytes evenly over brokers and racks",
-    .text = "Gives every broker the same number of each topic's replicas and leaders, as far as "
-            "racks allow, and moves little else. It then exchanges large replicas for small ones "
-            "until all use about the same share "
-            "of their disks. A crowded disk gives replicas away, and a full one gets none. Traffic "
-            "is not weighed.\n\n" RW_MOVES_TEXT,
+    .text =
+        "Gives every broker the same number of each topic's replicas and leaders, as far as racks "
+        "allow, and moves little else. It then exchanges large replicas for small ones until all "
+        "brokers use about the same share of their disks. Replicas are moved off a nearly full "
+        "disk, and never onto a full one. Traffic is not considered.\n\n" RW_MOVES_TEXT,
     .options = rebalance_options,
     .examples = rebalance_examples,
     .run = run_rebalance,
@@ -244,7 +244,7 @@ const struct rw_command rw_cmd_cluster_rebalance = {
 static const struct rw_option drain_options[] = {
     RW_OPTION_DRY_MOVES,
     RW_OPTION_LIMIT,
-    {"undo", 0, RW_OPT_FLAG, NULL, "let the brokers have partitions again", NULL},
+    {"undo", 0, RW_OPT_FLAG, NULL, "allow replicas on the brokers again", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_drain = {
@@ -253,8 +253,8 @@ const struct rw_command rw_cmd_cluster_drain = {
     .operands_min = 1,
     .operands_max = RW_REPLICAS_MAX,
     .summary = "move all replicas off brokers",
-    .text = "The brokers may be running or down. They stay empty until --undo: a rebalance and "
-            "Rollway's controller give them nothing.\n\n" RW_MOVES_TEXT,
+    .text = "The brokers may be running or down. They stay empty until --undo: neither a rebalance "
+            "nor Rollway's controller assigns replicas to them.\n\n" RW_MOVES_TEXT,
     .options = drain_options,
     .run = run_drain,
 };
@@ -267,9 +267,9 @@ const struct rw_command rw_cmd_cluster_remove = {
     .operands = "NODE...",
     .operands_min = 1,
     .operands_max = RW_REPLICAS_MAX,
-    .summary = "drain brokers and make the cluster forget them",
+    .summary = "drain brokers and unregister them",
     .text = "A broker that still runs is only drained, with exit code 7: stop it, and run this "
-            "again. One that is a voter is taken out of the quorum.\n\n" RW_MOVES_TEXT,
+            "again. A broker that is a voter is also removed from the quorum.\n\n" RW_MOVES_TEXT,
     .options = remove_options,
     .run = run_remove,
 };

@@ -112,20 +112,20 @@ static int make_report(struct rw_cli *cli, struct rw_cli_client *c, struct rw_ar
 }
 
 static const struct rw_example examples[] = {
-    {"rollway cluster report", "writes rollway-report-DATE-TIME.tar.gz into this folder"},
-    {NULL, NULL}};
+    {"rollway cluster report", "writes rollway-report-DATE-TIME.tar.gz here"}, {NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_report = {
     .name = "cluster report",
     .operands = "FILE",
     .operands_complete = "file",
     .operands_max = 1,
-    .summary = "write one archive for whoever helps with the cluster",
-    .text = "It has the health, the quorum, the partitions and moves, and each node's settings, "
-            "metrics, disk and recent log. It has no passwords, keys or records, but names hosts, "
-            "topics, groups and clients. If a node does not answer or a part fails, the archive's "
-            "README.txt says so, and the exit code is 7. With ACLs it needs Describe and "
-            "DescribeConfigs on the cluster and on the topics.",
+    .summary = "collect diagnostics into a support archive",
+    .text =
+        "The archive contains the cluster's health, quorum, partitions and reassignments, and each "
+        "node's settings, metrics, disk and recent log. It has no passwords, keys or records, but "
+        "includes the names of hosts, topics, groups and clients. If a node does not respond or a "
+        "part fails, the archive's README.txt says so, and the exit code is 7. With ACLs the "
+        "command needs Describe and DescribeConfigs on the cluster and on the topics.",
     .examples = examples,
     .run_with_client = make_report,
 };

@@ -162,7 +162,7 @@ static void tell_end(const struct rw_local_nodes *l, int id, int status)
                 WIFSIGNALED(status) ? "signal" : "exit code",
                 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status),
                 id == 1 && !l->controllers && l->n_voters == 1
-                    ? ", and without its controller no leader moves"
+                    ? ", and without its controller no leader can be elected"
                     : "",
                 (int)getpid());
 }
@@ -206,15 +206,15 @@ static int read_options(struct rw_cli *cli, struct rw_local_nodes *l)
     const char *id = rw_cli_string(cli, "cluster-id", NULL);
     struct rw_uuid parsed;
     if (rw_cli_has(cli, "nodes") && (n < 1 || n > RW_LOCAL_NODES_MAX))
-        return rw_cli_usage(cli, "--nodes is from 1 to %d", RW_LOCAL_NODES_MAX);
+        return rw_cli_usage(cli, "--nodes must be from 1 to %d", RW_LOCAL_NODES_MAX);
     if (port < 1 || port > PORT_MAX || http_port < 1 || http_port > UINT16_MAX - RW_LOCAL_NODES_MAX)
-        return rw_cli_usage(cli, "--port is from 1 to %d, --http-port from 1 to %d", PORT_MAX,
+        return rw_cli_usage(cli, "--port must be from 1 to %d, --http-port from 1 to %d", PORT_MAX,
                             UINT16_MAX - RW_LOCAL_NODES_MAX);
     if (id ? !rw_uuid_parse(rw_str(id), &parsed) : rw_cli_has(cli, "controllers"))
         return rw_cli_usage(cli, "--cluster-id takes the 22 characters that the controllers were "
                                  "formatted with");
     if (rw_cli_count(cli, "set") > RW_LOCAL_SETS_MAX)
-        return rw_cli_usage(cli, "--set may be given %d times", RW_LOCAL_SETS_MAX);
+        return rw_cli_usage(cli, "--set may be given at most %d times", RW_LOCAL_SETS_MAX);
     l->n = (int)n;
     l->port = (int)port;
     l->http_port = (int)http_port;
@@ -243,16 +243,17 @@ static int run_start(struct rw_cli *cli)
         supervise(&l);
     if (!stop_all(&l) && !rc)
         rc = rw_cli_fail(cli, RW_EXIT_FAILED, "the next start recovers its data",
-                         "a node did not stop in good order; the logs are in %s", l.dir);
+                         "a node did not shut down cleanly; the logs are in %s", l.dir);
     rw_file_close(l.lock);
     return rc;
 }
 
 static const struct rw_option options[] = {
     {"nodes", 'n', RW_OPT_INT, "N", "how many brokers (default: 3, or as many as before)", NULL},
-    {"data", 'd', RW_OPT_STRING, "DIR", "folder for all nodes (default: rollway-cluster)", "dir"},
-    {"port", 'p', RW_OPT_INT, "PORT", "for the clients of node 1 (default: 9092)", NULL},
-    {"http-port", 0, RW_OPT_INT, "PORT", "HTTP of node 1 (default: 9644)", NULL},
+    {"data", 'd', RW_OPT_STRING, "DIR", "directory for all nodes (default: rollway-cluster)",
+     "dir"},
+    {"port", 'p', RW_OPT_INT, "PORT", "Kafka port of node 1 (default: 9092)", NULL},
+    {"http-port", 0, RW_OPT_INT, "PORT", "HTTP port of node 1 (default: 9644)", NULL},
     {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set one key on every node", NULL},
     {"controllers", 0, RW_OPT_STRING, "HOST:PORT,...", "use these KRaft controllers", NULL},
     {"cluster-id", 0, RW_OPT_STRING, "ID", "the id of their cluster", NULL},
@@ -264,15 +265,14 @@ static const struct rw_example examples[] = {
 const struct rw_command rw_cmd_cluster_start = {
     .name = "cluster start",
     .summary = "run a cluster on this machine, for trying things out",
-    .text = "Starts brokers like that of `rollway dev`, with three replicas of each partition, of "
-            "which two must have a record before it is acknowledged. The first three are also "
-            "the voters that elect the controller, so any one node may fail.\n"
-            "\n"
-            "Further nodes take the following ports. Brokers talk to each other 100 ports higher, "
-            "and to the voters 200 higher.\n"
-            "\n"
-            "SIGUSR1 starts the nodes again that have ended. SIGINT or SIGTERM stops all in good "
-            "order, a second one at once. The same folder gives the same cluster again.",
+    .text =
+        "Starts brokers like that of `rollway dev`, with three replicas of each partition, of "
+        "which two must have a record before it is acknowledged. The first three are also the "
+        "voters that elect the controller, so any one node may fail.\n\n"
+        "Further nodes use consecutive ports. A node's inter-broker port is its Kafka port plus "
+        "100, and its controller port is its Kafka port plus 200.\n\n"
+        "SIGUSR1 restarts nodes that have exited. SIGINT or SIGTERM shuts all nodes down cleanly; "
+        "a second signal stops them at once. Reusing the directory restarts the same cluster.",
     .options = options,
     .examples = examples,
     .local = true,

@@ -128,8 +128,8 @@ static void examine_broker(struct rw_examination *x, struct rw_health_facts *f,
     if (n && b->is_silent) {
         b->why_unreachable =
             rw_exam_text(x,
-                         "it does not answer at %s:%d; it hangs, or advertised.listeners "
-                         "names an address that clients cannot reach",
+                         "it does not respond at %s:%d; it hangs, or advertised.listeners has an "
+                         "address that clients cannot reach",
                          n->host, n->port);
         return;
     }

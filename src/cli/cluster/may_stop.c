@@ -49,7 +49,7 @@ static bool ask_quorum(struct inquiry *q)
                                                    &q->facts.quorum);
     if (rc == RW_E_CANCELED || rc == RW_E_NOMEM)
         q->x.fatal = rc;
-    return rc == RW_OK || doubt(q, "the quorum does not tell its state", q->x.client->err.text);
+    return rc == RW_OK || doubt(q, "the quorum does not report its state", q->x.client->err.text);
 }
 
 static bool ask_quorum_again(struct inquiry *q)
@@ -68,7 +68,7 @@ static bool hear_voters(struct inquiry *q)
     q->since_us = rw_cluster_now(q->x.cluster);
     q->facts.committed = q->facts.quorum.committed;
     if (q->facts.committed <= 0)
-        return doubt(q, "the quorum does not tell its state", "its leader is new");
+        return doubt(q, "the quorum does not report its state", "its leader is new");
     do {
         rw_stop_judge_quorum(&q->facts, &q->verdict);
         if (v->voters_left >= v->voters_needed || v->is_quorum_unavoidable ||
@@ -119,7 +119,7 @@ static bool find_witness(struct inquiry *q)
         if (!(look % 4 == 3 ? ask_quorum_again(q) : pause_briefly(q)))
             return false;
     }
-    return doubt(q, "the in-sync sets are not known", "no broker with current metadata answers");
+    return doubt(q, "the ISRs are not known", "no broker with current metadata responds");
 }
 
 /* Metadata leaves out in silence what the user may not describe. A fenced node takes no writes. */
@@ -189,7 +189,7 @@ static bool ask_moves(struct inquiry *q)
     const struct rw_list_partition_reassignments_response *m =
         rw_exam_ask(&q->x, q->x.witness, rw_build_list_moves(q->x.arena, ANSWER_US / 1000));
     if (!m || m->error_code)
-        return doubt(q, "the moves cannot be listed",
+        return doubt(q, "the reassignments cannot be listed",
                      m ? rw_kerr_name(m->error_code) : q->x.client->err.text);
     for (const struct rw_health_topic *t = f->topics; t < f->topics + f->n_topics; t++)
         rw_cli_mark_moves(t->name, t->n_partitions, m, t->partitions);

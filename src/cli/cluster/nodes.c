@@ -22,7 +22,7 @@ const char *rw_local_node_path(const struct rw_local_nodes *l, int id, const cha
 
 static int cannot(const struct rw_local_nodes *l, const char *path, int code)
 {
-    return rw_cli_fail(l->cli, RW_EXIT_FAILED, "--data DIR names another folder",
+    return rw_cli_fail(l->cli, RW_EXIT_FAILED, "choose another directory with --data DIR",
                        "cannot write %s: %s", path, rw_code_text(code));
 }
 
@@ -65,10 +65,10 @@ static int describe_new_cluster(struct rw_local_nodes *l, const char *path)
 
 static int take_up_cluster(struct rw_local_nodes *l, const char *path, const char *text)
 {
-    const char *hint = "leave that option as it was, or name another folder with --data DIR";
+    const char *hint = "leave that option as it was, or choose another directory with --data DIR";
     char id[RW_UUID_TEXT_SIZE], nodes[2], kind[16];
     if (sscanf(text, "cluster.id=%22s nodes=%1[1-9] controller=%15s", id, nodes, kind) != 3)
-        return rw_cli_fail(l->cli, RW_EXIT_FAILED, "--data DIR names another folder",
+        return rw_cli_fail(l->cli, RW_EXIT_FAILED, "choose another directory with --data DIR",
                            "%s was not written by this command", path);
     if (l->n && l->n != nodes[0] - '0')
         return rw_cli_fail(l->cli, RW_EXIT_USAGE, hint, "the cluster in %s has %s nodes, not %d",
@@ -103,7 +103,7 @@ static int lock_folder(struct rw_local_nodes *l)
         rc = rw_file_read_at(l->lock, 0, text, sizeof(text) - 1, &n);
     if (rc == RW_E_LOCKED)
         return rw_cli_fail(l->cli, RW_EXIT_FAILED,
-                           "stop it, or name another folder with --data DIR",
+                           "stop it, or choose another directory with --data DIR",
                            "the cluster in %s is running already", l->dir);
     if (rc)
         return cannot(l, l->dir, rc);

@@ -46,8 +46,9 @@ static const void *ask_broker(struct visit *v, struct rw_admin_request request, 
     if (!v->conn || rw_admin_ask_over(v->conn, request, rw_cluster_request_us(c->cluster),
                                       &response, &c->err) == RW_OK)
         return response;
-    rw_report_gap(v->report, false, "node %d does not answer, from its %s on: %s", v->node, what,
-                  c->err.text);
+    rw_report_gap(v->report, false,
+                  "node %d does not respond, starting with the request for its %s: %s", v->node,
+                  what, c->err.text);
     rw_conn_close(v->conn);
     v->conn = NULL;
     return NULL;
@@ -60,16 +61,16 @@ static void add_log_and_metrics(struct visit *v)
     const bool has_log = add_part(r, m, v->node, "log.txt"),
                has_metrics = add_part(r, m, v->node, "metrics.txt");
     if (m && m->report_error_code < 0)
-        rw_report_gap(r, true,
-                      "node %d gives neither log nor metrics: it is Apache Kafka or an older "
-                      "Rollway",
-                      v->node);
+        rw_report_gap(
+            r, true,
+            "node %d returns neither log nor metrics: it is Apache Kafka or an older Rollway",
+            v->node);
     else if (m && !(has_log && has_metrics))
-        rw_report_gap(r, false, "node %d has not given its %s: %s", v->node,
+        rw_report_gap(r, false, "node %d did not return its %s: %s", v->node,
                       has_log ? "metrics" : "log",
                       m->report_error_code ? rw_kerr_name(m->report_error_code)
                       : has_log            ? "it is short of memory"
-                                           : "another node answers at its address");
+                                           : "another node responds at its address");
 }
 
 static void add_settings(struct visit *v)
@@ -80,7 +81,7 @@ static void add_settings(struct visit *v)
     if (!m || m->n_results != 1)
         return;
     if (m->results->error_code) {
-        rw_report_gap(v->report, false, "node %d has not given its settings: %s", v->node,
+        rw_report_gap(v->report, false, "node %d did not return its settings: %s", v->node,
                       rw_kerr_name(m->results->error_code));
         return;
     }
@@ -94,7 +95,7 @@ static void add_disk(struct visit *v)
         ask_broker(v, rw_build_describe_disks(v->report->arena, true), "disk");
     struct rw_buf text = {0};
     if (m && m->error_code)
-        rw_report_gap(v->report, false, "node %d has not told of its disk: %s", v->node,
+        rw_report_gap(v->report, false, "node %d did not return its disk usage: %s", v->node,
                       rw_kerr_name(m->error_code));
     if (!m || m->error_code)
         return;
@@ -120,13 +121,13 @@ static void visit_broker(struct rw_report *r, const struct rw_describe_cluster_r
     const char *host = rw_arena_cstr(r->arena, b->host);
     rw_report_allow(r, INT64_C(3) * ANSWER_US);
     if (!host || b->port <= 0) {
-        rw_report_gap(r, false, "node %d does not answer: it has no address for this client",
+        rw_report_gap(r, false, "node %d does not respond: it has no address for this client",
                       v.node);
         return;
     }
     if (rw_conn_open(c->env, c->dialer, host, (uint16_t)b->port, c->options.client_id,
                      rw_cluster_request_us(c), &v.conn, &r->client->err))
-        rw_report_gap(r, false, "node %d does not answer: %s", v.node, r->client->err.text);
+        rw_report_gap(r, false, "node %d does not respond: %s", v.node, r->client->err.text);
     add_log_and_metrics(&v);
     add_settings(&v);
     add_disk(&v);
@@ -150,14 +151,14 @@ static void add_controller(struct rw_report *r, struct controllers all, int32_t 
     if (add_part(r, all.reports, node, "metrics.txt") && has_log && has_settings)
         return;
     if (has_log)
-        rw_report_gap(r, false, "node %d has given only a part of its files", node);
+        rw_report_gap(r, false, "node %d returned only some of its files", node);
     else if (lives)
         rw_report_gap(r, true,
-                      "node %d, a controller, gives no files: it is Apache Kafka or an older "
+                      "node %d, a controller, returns no files: it is Apache Kafka or an older "
                       "Rollway, or the broker that was asked does not have its address",
                       node);
     else
-        rw_report_gap(r, false, "node %d, a controller, does not answer", node);
+        rw_report_gap(r, false, "node %d, a controller, does not respond", node);
 }
 
 /* Those print to the command's output. */
@@ -181,10 +182,10 @@ static void add_quorum(struct rw_report *r, struct controllers all)
                 add_controller(r, all, m->id, m->silent_ms >= 0 && m->silent_ms < SILENT_MS);
         return;
     }
-    rw_report_gap(r, false,
-                  "no leader of the quorum answers, so quorum.json has what each voter "
-                  "knows by itself: %s",
-                  r->client->err.text);
+    rw_report_gap(
+        r, false,
+        "no leader of the quorum responds, so quorum.json has each voter's local state: %s",
+        r->client->err.text);
     rw_cli_views_gather(r->client, r->arena, &views);
     for (int32_t i = 0; all.reports && i < all.reports->n_report; i++)
         rw_cli_views_note(&views, all.reports->report[i].node_id);
@@ -215,7 +216,7 @@ static int ask_for_controllers(struct rw_report *r, const answer **ret_reports)
         return RW_OK;
     const int rc =
         rw_client_fail_kafka(&c->err, (*ret_reports)->report_error_code, NULL, -1, "make a report");
-    rw_client_hint(&c->err, "it needs the rights Describe and DescribeConfigs on the cluster");
+    rw_client_hint(&c->err, "it needs the permissions Describe and DescribeConfigs on the cluster");
     return rc;
 }
 

@@ -41,7 +41,8 @@ static int compare_range(struct check *c, size_t at, size_t n)
     const int rc = run_call(
         c, &(struct rw_bucket_call){.verb = RW_BUCKET_GET, .into = c->got, .at = at, .n = n});
     if (rc == RW_OK && memcmp(c->got, c->bytes + at, n) != 0)
-        return rw_err_set(&c->err, RW_E_CORRUPT, "the store gives other bytes than it was given");
+        return rw_err_set(&c->err, RW_E_CORRUPT,
+                          "the object store returned different bytes than were written");
     return rc;
 }
 
@@ -162,7 +163,7 @@ static int run_steps(struct rw_cli *cli, struct check *c)
     }
     if (!place->is_secure && !place->is_loopback)
         rw_cli_note(cli, "records would cross the network unencrypted: the endpoint is not https");
-    rw_cli_note(cli, "the bucket %s is fit for cold storage", place->bucket);
+    rw_cli_note(cli, "the bucket %s is usable for tiered storage", place->bucket);
     return RW_EXIT_OK;
 }
 
@@ -188,8 +189,8 @@ static int run_cold_check(struct rw_cli *cli)
 
 static const struct rw_option options[] = {
     {"config", 'c', RW_OPT_STRING, "FILE", "read this properties file of a broker", "file"},
-    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set one key; wins over file and environment", NULL},
-    {"timeout", 0, RW_OPT_DURATION, "TIME", "for each step (default 30s)", NULL},
+    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "set one key; overrides file and environment", NULL},
+    {"timeout", 0, RW_OPT_DURATION, "TIME", "timeout of each step (default 30s)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
@@ -204,12 +205,11 @@ const struct rw_command rw_cmd_cold_check = {
     .operands = "[FILE]",
     .operands_complete = "file",
     .operands_max = 1,
-    .summary = "try the bucket of cold storage",
+    .summary = "test access to the tiered storage bucket",
     .text = "Reads the settings rollway.cold.* as rollway server does, and needs no broker. It "
             "writes one small object below the prefix, reads it whole and in part, lists it, "
-            "removes it and sees that it is gone. The first step that fails is told with its cause "
-            "and what to change.\n"
-            "\n"
+            "removes it and checks that it is gone. The first step that fails is reported with its "
+            "cause and what to change.\n\n"
             "Run it on a broker's machine as the broker's user: credentials, certificates and the "
             "network are those of this process.",
     .options = options,

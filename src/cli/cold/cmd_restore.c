@@ -80,17 +80,19 @@ static int run_cold_restore(struct rw_cli *cli)
 
 static const struct rw_option options[] = {
     {"list", 0, RW_OPT_FLAG, NULL, "only show the clusters that have written to the bucket", NULL},
-    {"from", 0, RW_OPT_STRING, "ID", "which of them to restore", NULL},
+    {"from", 0, RW_OPT_STRING, "ID", "the id of the cluster to restore", NULL},
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be restored", NULL},
     {"replace", 0, RW_OPT_FLAG, NULL,
      "replace a recreated topic; its records move to TOPIC.recreated", NULL},
-    {"replicas", 'r', RW_OPT_INT, "N", "default: as before, or one on each broker", NULL},
-    {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
-    {"no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N",
+     "replicas of each topic; default: as before, or one on each broker", NULL},
+    {"no-acls", 0, RW_OPT_FLAG, NULL, "skip ACLs and quotas", NULL},
+    {"no-schemas", 0, RW_OPT_FLAG, NULL, "skip schemas", NULL},
     {"take-over", 0, RW_OPT_FLAG, NULL,
      "the old cluster is gone: retention and deletion may remove its objects", NULL},
     {"force", 0, RW_OPT_FLAG, NULL,
-     "take over although the old cluster may live, or the bucket has nothing of it", NULL},
+     "take over even if the old cluster may still be running, or the bucket has no state of it",
+     NULL},
     {0}};
 
 static const struct rw_example examples[] = {
@@ -102,18 +104,17 @@ const struct rw_command rw_cmd_cold_restore = {
     .name = "cold restore",
     .operands = "[TOPIC...]",
     .operands_max = -1,
-    .summary = "bring tiered topics back from the bucket",
-    .text =
-        "Creates in a running cluster the tiered topics of another that had the same bucket "
-        "and prefix, with their settings, their records at their offsets, the offsets of their "
-        "consumer groups, and that cluster's schemas, ACLs and quotas. No records are downloaded.\n"
-        "\n"
-        "In a cluster that was restored from a backup, it adds the topics that were made since.\n"
-        "\n"
-        "Without --take-over nothing of the old cluster is removed from the bucket, so it may "
-        "still be running; with it, the command refuses while that cluster lives. "
-        "It can be repeated: topics that it has made, and offsets "
-        "that groups have committed since, are kept.",
+    .summary = "restore tiered topics from the bucket",
+    .text = "Restores another cluster's tiered topics into a running cluster that uses the same "
+            "bucket and prefix. This includes their settings, their records at the original "
+            "offsets, the committed offsets of their consumer groups, and the old cluster's "
+            "schemas, ACLs and quotas. No records are downloaded.\n\n"
+            "In a cluster that was restored from a backup, the command adds the topics that were "
+            "created after the backup.\n\n"
+            "Without --take-over, none of the old cluster's objects are removed from the bucket, "
+            "so that cluster may still be running. With --take-over, the command fails while the "
+            "old cluster is running. The command can be run again: it keeps the topics that it has "
+            "created, and offsets that groups have committed since.",
     .options = options,
     .examples = examples,
     .run = run_cold_restore,

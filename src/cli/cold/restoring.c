@@ -55,7 +55,7 @@ int rw_cli_restore_read_replicas(struct rw_cli_restore *c)
     struct rw_cli *cli = c->client->cli;
     const int64_t replicas = rw_cli_int(cli, "replicas", 1);
     if (replicas < 1 || replicas > INT16_MAX)
-        return rw_cli_usage(cli, "--replicas is 1 or more");
+        return rw_cli_usage(cli, "--replicas must be at least 1");
     c->restore.args.replicas = (int32_t)rw_cli_int(cli, "replicas", 0);
     return RW_EXIT_OK;
 }
@@ -71,7 +71,7 @@ int rw_cli_restore_init(struct rw_cli_restore *c, struct rw_cli_client *client, 
     args->takes_over = rw_cli_has(client->cli, "take-over");
     args->is_forced = rw_cli_has(client->cli, "force");
     return !status && args->is_forced && !args->takes_over
-               ? rw_cli_usage(client->cli, "--force goes with --take-over")
+               ? rw_cli_usage(client->cli, "--force requires --take-over")
                : status;
 }
 

@@ -10,7 +10,7 @@
 #include "meta/drained.h"
 #include "wire/error.h"
 
-#define RUN_AGAIN "the moves go on; run this again to wait for them"
+#define RUN_AGAIN "the reassignments continue; run this again to wait for them"
 
 enum {
     FIRST_PAUSE_US = 20000,
@@ -37,8 +37,8 @@ int rw_moves_plan(struct rw_survey *s, struct rw_placed_topic *topics, int32_t n
             if (t->partitions[i].wanted > staying)
                 return rw_cli_fail(
                     s->client->cli, RW_EXIT_FAILED,
-                    "start more brokers, or have fewer replicas by `rollway topic "
-                    "alter TOPIC --replicas N`",
+                    "start more brokers, or lower the replication factor with `rollway topic alter "
+                    "TOPIC --replicas N`",
                     "%s needs %d brokers for its replicas, and has %d to choose from", t->name,
                     t->partitions[i].wanted, staying);
         rw_layout_fill(&s->layout, t);
@@ -51,7 +51,8 @@ int rw_moves_plan_all(struct rw_survey *s)
     const int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
     if (exit_code != RW_EXIT_OK || !s->lacks_topics)
         return exit_code;
-    return rw_cli_fail(s->client->cli, RW_EXIT_AUTH, "it needs the right Describe on all topics",
+    return rw_cli_fail(s->client->cli, RW_EXIT_AUTH,
+                       "it needs the Describe permission on all topics",
                        "the brokers have topics that this user may not describe, whose replicas "
                        "would be left as they are");
 }
@@ -61,11 +62,11 @@ int rw_moves_plan_replicas(struct rw_survey *s, int64_t replicas)
     struct rw_cli *cli = s->client->cli;
     int exit_code = RW_EXIT_OK;
     if (replicas < 1 || replicas > RW_REPLICAS_MAX)
-        return rw_cli_usage(cli, "--replicas is 1 to %d", RW_REPLICAS_MAX);
+        return rw_cli_usage(cli, "--replicas must be from 1 to %d", RW_REPLICAS_MAX);
     for (int i = 0; i < rw_cli_operand_count(cli) && exit_code == RW_EXIT_OK; i++) {
         struct rw_placed_topic *t = rw_survey_topic(s, rw_str(rw_cli_operand(cli, i)));
         if (!t)
-            return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "`rollway topic list` names them",
+            return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "`rollway topic list` lists the topics",
                                "there is no topic %s", rw_cli_operand(cli, i));
         for (int32_t k = 0; k < t->n; k++) {
             struct rw_surveyed_partition *p = rw_survey_standing(s, &t->partitions[k]);
@@ -81,7 +82,7 @@ static int check_move(const struct rw_survey *s, const struct rw_surveyed_partit
 {
     struct rw_cli *cli = s->client->cli;
     if (p->leader < 0)
-        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "`rollway cluster health` tells more",
+        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "`rollway cluster health` shows details",
                            "%s-%d has no leader to copy it from", p->topic, p->index);
     for (int32_t i = 0; i < p->plan->n; i++) {
         const int32_t id = p->plan->ids[i];
@@ -94,7 +95,7 @@ static int check_move(const struct rw_survey *s, const struct rw_surveyed_partit
                                "%s-%d would need broker %d, which %s", p->topic, p->index, id,
                                !rw_survey_is_up(s, id)          ? "is down"
                                : rw_drained_has(s->drained, id) ? "is drained"
-                                                                : "does not answer");
+                                                                : "does not respond");
         if (!rw_host_has_room(h, 0))
             return rw_cli_fail(
                 cli, RW_EXIT_UNHEALTHY, "free space there, or start another broker",
@@ -109,7 +110,7 @@ static int check_move(const struct rw_survey *s, const struct rw_surveyed_partit
 int rw_moves_check(struct rw_survey *s)
 {
     if (rw_cli_int(s->client->cli, "limit", 0) < 0)
-        return rw_cli_usage(s->client->cli, "--limit is bytes a second, or 0 for none");
+        return rw_cli_usage(s->client->cli, "--limit must be bytes per second, or 0 for no limit");
     RW_SURVEY_EACH (p, s) {
         const int exit_code = rw_standing_changes(p) ? check_move(s, p) : RW_EXIT_OK;
         if (exit_code != RW_EXIT_OK)
@@ -126,8 +127,8 @@ static int take_refusal(struct rw_survey *s, struct rw_outcome o, bool cancel)
 {
     struct rw_surveyed_partition *p = rw_survey_partition(s, o.name, o.partition);
     char what[300];
-    snprintf(what, sizeof(what), "%s %.*s-%d", cancel ? "cancel the move of" : "move", o.name.n,
-             o.name.p, o.partition);
+    snprintf(what, sizeof(what), "%s %.*s-%d", cancel ? "cancel the reassignment of" : "move",
+             o.name.n, o.name.p, o.partition);
     const int rc = rw_admin_check(&s->client->admin, o, what);
     if (!cancel)
         return rc;
@@ -141,7 +142,8 @@ static int take_refusal(struct rw_survey *s, struct rw_outcome o, bool cancel)
 static int send_moves(struct rw_survey *s, struct rw_admin_request request, bool cancel)
 {
     struct rw_outcomes all = {0};
-    int rc = rw_admin_ask_each(&s->client->admin, RW_CONTROLLER, request, "move partitions", &all);
+    int rc =
+        rw_admin_ask_each(&s->client->admin, RW_CONTROLLER, request, "reassign partitions", &all);
     for (int32_t i = 0; !rc && i < all.n; i++)
         if (all.of[i].error && !rw_error_is_overtaken(all.of[i].error))
             rc = take_refusal(s, all.of[i], cancel);
@@ -193,7 +195,7 @@ static int pause_for(struct rw_survey *s, int64_t *us)
     rw_arena_reset(&s->scratch);
     return rw_cluster_now(c) < c->deadline_us
                ? RW_OK
-               : rw_client_fail(&s->client->err, RW_E_TIMEOUT, "the time limit has passed");
+               : rw_client_fail(&s->client->err, RW_E_TIMEOUT, "the timeout has expired");
 }
 
 struct look {
@@ -245,7 +247,7 @@ static int await_moves(struct rw_survey *s, struct look *look)
                  ? pause_for(s, &pause_us)
                  : rw_client_fail(
                        &s->client->err, RW_E_TIMEOUT,
-                       "%s-%d has not got further in %d minutes: is a broker down or full?",
+                       "%s-%d has made no progress in %d minutes: is a broker down or full?",
                        last.one->topic, last.one->index, STALLED_MINUTES);
         if (rc)
             break;
@@ -285,12 +287,12 @@ static int await_metadata(struct rw_survey *s)
         const struct rw_surveyed_partition *p = rc ? NULL : first_astray(s);
         if (!p)
             return rc;
-        rc =
-            rw_cluster_now(c) < until_us
-                ? pause_for(s, &pause_us)
-                : rw_client_fail(&s->client->err, RW_E_BROKER,
-                                 "%s-%d is not where it was sent: its move was canceled or changed",
-                                 p->topic, p->index);
+        rc = rw_cluster_now(c) < until_us
+                 ? pause_for(s, &pause_us)
+                 : rw_client_fail(&s->client->err, RW_E_BROKER,
+                                  "%s-%d does not have the requested replicas: its reassignment "
+                                  "was canceled or changed",
+                                  p->topic, p->index);
         if (rc)
             return rc;
     }

@@ -7,17 +7,19 @@
 #define RW_OPTION_LIMIT                                                                            \
     {                                                                                              \
         "limit", 0, RW_OPT_BYTES, "BYTES",                                                         \
-            "copy at most so much a second to or from each broker, e.g. 50MiB; 0 lifts it", NULL   \
+            "throttle replication to or from each broker, in bytes per second, e.g. 50MiB; 0 "     \
+            "removes the throttle",                                                                \
+            NULL                                                                                   \
     }
 #define RW_OPTION_DRY_MOVES                                                                        \
     {                                                                                              \
         "dry", 0, RW_OPT_FLAG, NULL, "only show what would move", NULL                             \
     }
 #define RW_MOVES_TEXT                                                                              \
-    "Clients go on meanwhile: an old replica goes only when the new ones are in sync. The "        \
-    "controller does the moving, so the command may be interrupted. Run it again to wait for the " \
-    "rest, to change the limit, and to have the limit taken away at the end; `rollway cluster "    \
-    "rebalance --cancel` takes unfinished moves back."
+    "Clients keep working: an old replica is removed only when the new ones are in sync. The "     \
+    "controller runs the reassignments, so you may interrupt the command. Run it again to wait "   \
+    "for the rest, to change the throttle, and to remove the throttle at the end; `rollway "       \
+    "cluster rebalance --cancel` cancels unfinished reassignments."
 
 /* These return exit codes. */
 

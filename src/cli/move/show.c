@@ -172,5 +172,6 @@ void rw_moves_show_canceled(const struct rw_survey *s)
         rw_buf_printf(rw_cli_out(cli), "%s: moves %d\n",
                       is_dry ? "would ask to cancel" : "canceled", n);
     if (is_dry && n > 0)
-        rw_cli_note(cli, "the controller refuses where too few old replicas are in sync");
+        rw_cli_note(cli,
+                    "the controller rejects a cancellation if too few old replicas are in sync");
 }

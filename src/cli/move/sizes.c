@@ -69,7 +69,7 @@ int rw_survey_weigh(struct rw_survey *s)
         if (h->state > RW_HOST_RESTS || (told && !rw_disk_is_full(h->disk)))
             continue;
         rw_cli_note(s->client->cli, "broker %d gets no replicas: %s", h->id,
-                    told ? "its disk is full" : "it does not tell the room on its disk");
+                    told ? "its disk is full" : "it does not report its free disk space");
         h->state = told ? h->state : RW_HOST_AWAY;
     }
     rw_layout_weigh(&s->layout, s->topics, s->n_topics);

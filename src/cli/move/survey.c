@@ -64,7 +64,7 @@ static int take_topic(struct rw_survey *s, const struct rw_topic *from)
         struct rw_surveyed_partition *p = &s->standings[s->n_partitions];
         if (told->n_replicas < 1 || told->n_replicas > RW_REPLICAS_MAX)
             return rw_client_fail(&s->client->err, RW_E_UNSUPPORTED,
-                                  "%s-%d has %d replicas; 1 to %d can be planned with", from->name,
+                                  "%s-%d has %d replicas; the planner supports 1 to %d", from->name,
                                   i, told->n_replicas, RW_REPLICAS_MAX);
         *p = (struct rw_surveyed_partition){from->name, i, told->leader,
                                             .plan = &s->plans[s->n_partitions]};

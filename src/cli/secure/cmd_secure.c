@@ -77,13 +77,14 @@ static int find_folder(struct securing *s, bool is_new)
     if (is_new && mkdir(dir, 0700) != 0 && errno != EEXIST)
         return cannot_write(s, dir);
     if (rw_os_real_path(dir, s->dir.s, sizeof(s->dir.s)))
-        return rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "--dir names the folder",
-                           "there is no folder %s", dir);
+        return rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "choose the directory with --dir",
+                           "there is no directory %s", dir);
     s->plan.dir = s->dir.s;
     if (is_new && access(path_of(s, 0, "ca.key", &path), F_OK) == 0)
-        return rw_cli_fail(s->cli, RW_EXIT_EXISTS,
-                           "--renew makes new certificates by it; --dir names another folder",
-                           "%s has a certificate authority already", dir);
+        return rw_cli_fail(
+            s->cli, RW_EXIT_EXISTS,
+            "--renew issues new certificates with it; --dir chooses another directory",
+            "%s has a certificate authority already", dir);
     return RW_EXIT_OK;
 }
 
@@ -128,7 +129,7 @@ static int renew_certificates(struct securing *s)
         rw_small_file_read(vfs, path_of(s, 0, "ca.crt", &path), &s->ca_certificate, &err) ||
         rw_small_file_read(vfs, path_of(s, 0, "hosts", &path), &s->hosts, &err))
         return rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND,
-                           "--dir names the folder that was written first", "%s", err.text);
+                           "give --dir the directory that the first run wrote", "%s", err.text);
     (void)rw_buf_cstr(&s->hosts);
     for (char *rest = (char *)s->hosts.p, *host; rc == RW_EXIT_OK &&
                                                  s->plan.n < RW_SECURE_NODES_MAX &&
@@ -184,7 +185,7 @@ static int read_options(struct securing *s)
                             RW_SECURE_NODES_MAX);
     if (port < 1 || port > 65536 - n - (n > 1 ? RW_SECURE_CONTROLLER_PORTS : 0) || http_port < 1 ||
         http_port > 65536 - n)
-        return rw_cli_usage(cli, "with these ports, not all that are needed lie from 1 to 65535");
+        return rw_cli_usage(cli, "some ports derived from these would be outside 1 to 65535");
     *p = (struct rw_secure_plan){.n = (int)n,
                                  .port = (int)port,
                                  .http_port = (int)http_port,
@@ -196,7 +197,8 @@ static int read_options(struct securing *s)
     for (int i = 0; i < p->n; i++) {
         p->hosts[i] = given ? rw_cli_operand(cli, i % given) : "localhost";
         if (!is_host(p->hosts[i]))
-            return rw_cli_usage(cli, "\"%s\" is no host name or address; --port has the port",
+            return rw_cli_usage(cli,
+                                "\"%s\" is not a host name or address; give the port with --port",
                                 p->hosts[i]);
         for (int k = 0; k < i && (p->node_dir || p->data_dir); k++)
             if (strcmp(p->hosts[k], p->hosts[i]) == 0)
@@ -310,9 +312,9 @@ static int run_secure(struct rw_cli *cli)
     const bool renews = rw_cli_has(cli, "renew");
     const int64_t days = rw_cli_int(cli, "days", NODE_DAYS);
     if (days < 1 || days > AUTHORITY_DAYS)
-        return rw_cli_usage(cli, "--days is from 1 to %d", AUTHORITY_DAYS);
+        return rw_cli_usage(cli, "--days must be from 1 to %d", AUTHORITY_DAYS);
     if (renews && rw_cli_operand_count(cli))
-        return rw_cli_usage(cli, "--renew takes the hosts from the folder's file \"hosts\"");
+        return rw_cli_usage(cli, "--renew takes the hosts from the directory's file \"hosts\"");
     if (renews && (rw_cli_has(cli, "production") || rw_cli_has(cli, "rack")))
         return rw_cli_usage(cli,
                             "--renew writes no settings, so it takes no --production or --rack");
@@ -321,9 +323,10 @@ static int run_secure(struct rw_cli *cli)
     if (rc == RW_EXIT_OK && rw_cli_json(cli))
         print_json(&s);
     else if (rc == RW_EXIT_OK && renews)
-        rw_cli_note(cli,
-                    "each node.pem in %s is new; a node uses its own a second after it is in place",
-                    s.dir.s);
+        rw_cli_note(
+            cli,
+            "each node.pem in %s is new; a node reloads its file a second after it is installed",
+            s.dir.s);
     else if (rc == RW_EXIT_OK && !rw_cli_quiet(cli))
         print_steps(&s);
     rw_buf_deinit(&s.ca_key);
@@ -335,27 +338,28 @@ static int run_secure(struct rw_cli *cli)
 }
 
 static const struct rw_option options[] = {
-    {"dir", 0, RW_OPT_STRING, "DIR", "write into this folder (default rollway-secure)", "dir"},
-    {"nodes", 'n', RW_OPT_INT, "N", "so many nodes on the one host", NULL},
-    {"port", 'p', RW_OPT_INT, "PORT", "for clients (default 9092); nodes use 100 and 200 more",
-     NULL},
-    {"http-port", 0, RW_OPT_INT, "PORT", "for HTTPS (default 9644)", NULL},
+    {"dir", 0, RW_OPT_STRING, "DIR", "write into this directory (default rollway-secure)", "dir"},
+    {"nodes", 'n', RW_OPT_INT, "N", "number of nodes, if all are on one host", NULL},
+    {"port", 'p', RW_OPT_INT, "PORT",
+     "client port (default 9092); nodes also use this port plus 100 and plus 200", NULL},
+    {"http-port", 0, RW_OPT_INT, "PORT", "HTTPS port (default 9644)", NULL},
     {"admin", 0, RW_OPT_STRING, "NAME", "the first administrator (default admin)", NULL},
-    {"node-dir", 0, RW_OPT_STRING, "DIR", "where a node's files will lie on its host", "dir"},
-    {"data", 'd', RW_OPT_STRING, "DIR", "where it keeps its data there (default: beside them)",
+    {"node-dir", 0, RW_OPT_STRING, "DIR", "directory of a node's files on its host", "dir"},
+    {"data", 'd', RW_OPT_STRING, "DIR", "a node's data directory (default: next to its files)",
      "dir"},
     {"production", 0, RW_OPT_FLAG, NULL, "add every safety setting of the production checklist",
      NULL},
     {"rack", 0, RW_OPT_LIST, "NAME", "a node's rack or zone; once for each node, in order", NULL},
-    {"days", 0, RW_OPT_INT, "N", "how long the nodes' certificates hold (default 825)", NULL},
-    {"renew", 0, RW_OPT_FLAG, NULL, "only make new certificates, by the folder's authority", NULL},
+    {"days", 0, RW_OPT_INT, "N", "validity of the nodes' certificates (default 825)", NULL},
+    {"renew", 0, RW_OPT_FLAG, NULL, "only issue new certificates, signed by the directory's CA",
+     NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
     {"rollway secure", "One node on this machine."},
     {"rollway secure m1 m2 m3 --production --node-dir /etc/rollway --data /var/lib/rollway",
      "Three machines."},
-    {"rollway secure --renew", "Before the certificates end."},
+    {"rollway secure --renew", "Before the certificates expire."},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_secure = {
@@ -363,15 +367,16 @@ const struct rw_command rw_cmd_secure = {
     .operands = "[HOST...]",
     .operands_max = RW_SECURE_NODES_MAX,
     .summary = "write certificates, an administrator and secure settings",
-    .text = "Each HOST (default localhost) is a node, under the name that clients and other nodes "
-            "call it by. It gets a folder with server.properties, its key and certificate, and the "
-            "certificate of a new authority. Clients log in by SCRAM over TLS and may do nothing "
-            "without an ACL; nodes know each other by certificate. Of three nodes or more, the "
-            "first three are controllers.\n\n"
-            "--production also turns off automatic topic creation, stores the audit log in the "
-            "topic audit, and bootstraps the cluster only when all controllers are up.\n\n"
-            "admin.properties has the administrator's password, for --command-config. ca.key "
-            "makes certificates that count as a node: keep it off the nodes. Nothing is started.",
+    .text =
+        "Each HOST (default localhost) is a node, under the name that clients and other nodes use "
+        "to reach it. It gets a directory with server.properties, its key and certificate, and the "
+        "certificate of a new certificate authority (CA). Clients authenticate with SCRAM over TLS "
+        "and may do nothing without an ACL; nodes authenticate each other by certificate. Of three "
+        "nodes or more, the first three are controllers.\n\n"
+        "--production also turns off automatic topic creation, stores the audit log in the topic "
+        "audit, and bootstraps the cluster only when all controllers are up.\n\n"
+        "admin.properties has the administrator's password, for --command-config. ca.key can sign "
+        "certificates that authenticate as a node: keep it off the nodes. Nothing is started.",
     .options = options,
     .examples = examples,
     .local = true,

@@ -107,7 +107,9 @@ void rw_secure_node_settings(const struct rw_secure_plan *p, int node, struct rw
                 p->data_dir ? "" : "/data");
     put_listeners(p, node, "listeners", put_bound, out);
     put_listeners(p, node, "advertised.listeners", rw_secure_address, out);
-    rw_buf_printf(out, "listener.security.protocol.map=CLIENTS:SASL_SSL%s\n\n# Who somebody is\n",
+    rw_buf_printf(out,
+                  "listener.security.protocol.map=CLIENTS:SASL_SSL%s\n\n"
+                  "# Authentication\n",
                   p->n > 1 ? ",BROKERS:SSL,CONTROLLER:SSL" : "");
     put_setting(out, "ssl.keystore.location", "%s/node.pem", home);
     put_setting(out, "ssl.truststore.location", "%s/ca.crt", home);
@@ -116,12 +118,17 @@ void rw_secure_node_settings(const struct rw_secure_plan *p, int node, struct rw
         rw_buf_printf(out, "rollway.initial.users=SCRAM-SHA-512=[name=%s,%s]\n", p->admin,
                       p->admin_secret);
     rw_buf_printf(out,
-                  "\n# What they may do: nothing, until `rollway acl` says so\n"
+                  "\n"
+                  "# Authorization: everything is denied until `rollway acl` allows it\n"
                   "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
-                  "super.users=User:%s;User:CN=" RW_SECURE_NODE_NAME "\n"
-                  "\n# Metrics, search, ingestion, gRPC and the console, for the same users\n"
-                  "rollway.http.ssl=true\nrollway.http.search=on\nrollway.http.ingest=on\n"
-                  "rollway.http.schemas=on\nrollway.http.rpc=on\nrollway.http.listen=",
+                  "super.users=User:%s;User:CN=" RW_SECURE_NODE_NAME "\n\n"
+                  "# Metrics, search, ingestion, gRPC and the console, for the same users\n"
+                  "rollway.http.ssl=true\n"
+                  "rollway.http.search=on\n"
+                  "rollway.http.ingest=on\n"
+                  "rollway.http.schemas=on\n"
+                  "rollway.http.rpc=on\n"
+                  "rollway.http.listen=",
                   p->admin);
     put_bound(p, node, p->http_port, out);
     rw_buf_add_u8(out, '\n');

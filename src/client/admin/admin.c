@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include "client/admin/retry.h"
 
-#define QUORUM_HINT "`rollway cluster quorum show` tells whether most voters are up"
+#define QUORUM_HINT "`rollway cluster quorum show` shows whether most voters are up"
 
 enum { CONTROLLER_SILENCE_US = 4000000 };
 
@@ -44,7 +44,7 @@ static int ask_broker(struct rw_admin *a, int32_t node, const struct rw_admin_re
         const int rc = send_request(a, node, request, false, ret_response);
         if (rc != RW_E_REFUSED || !may_be_starting(a, node))
             return rc;
-        (void)snprintf(text, sizeof(text), "waiting for broker %d to take connections", node);
+        (void)snprintf(text, sizeof(text), "waiting for broker %d to accept connections", node);
         if (retry.pauses == 0)
             tell_wait(a, text);
         if (!rw_retry_again(&retry))

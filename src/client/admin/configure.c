@@ -16,7 +16,7 @@ int rw_admin_ask_settings(struct rw_admin *a, int32_t node, struct rw_settings_q
     if (rc)
         return rc;
     if (m->n_results != 1)
-        return rw_client_fail(a->err, RW_E_BROKER, "a broker leaves settings out of its answer");
+        return rw_client_fail(a->err, RW_E_BROKER, "a broker omits settings from its response");
     *ret_settings = m->results;
     return RW_OK;
 }

@@ -34,7 +34,7 @@ int rw_admin_list_moves(struct rw_admin *a, struct rw_arena *arena,
 {
     void *response = NULL;
     const int rc = rw_admin_demand(a, RW_CONTROLLER, rw_build_list_moves(arena, RW_ADMIN_ANSWER_MS),
-                                   "list the moves", &response);
+                                   "list the reassignments", &response);
     if (!rc)
         *ret_moves = response;
     return rc;

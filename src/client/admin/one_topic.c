@@ -55,7 +55,8 @@ static int ask_to_give_up(struct rw_admin *a, const char *topic, int32_t leader,
     if (rc)
         return rc;
     if (m->n_topics != 1 || m->topics->n_partitions != 1)
-        return rw_client_fail(a->err, RW_E_CORRUPT, "broker %d has not answered that", leader);
+        return rw_client_fail(a->err, RW_E_CORRUPT,
+                              "the response of broker %d does not match the request", leader);
     const struct rw_delete_records_response_partition *row = m->topics->partitions;
     if (row->message.n > 0)
         return rw_client_fail(a->err, RW_E_BROKER, "%s-%d: %.*s", topic, row->partition_index,
@@ -65,7 +66,7 @@ static int ask_to_give_up(struct rw_admin *a, const char *topic, int32_t leader,
     if (row->error_code)
         return rw_client_fail_kafka(a->err, row->error_code, NULL, 0, topic);
     if (row->damaged_offsets < 0) {
-        rw_client_fail(a->err, RW_E_BROKER, "the leader is an older release, or no Rollway");
+        rw_client_fail(a->err, RW_E_BROKER, "the leader is an older release, or is not Rollway");
         rw_client_hint(a->err, "stop it, and use `rollway log repair`");
         return RW_E_BROKER;
     }

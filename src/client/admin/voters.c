@@ -9,7 +9,7 @@ static int refused(struct rw_admin *a, struct rw_outcome o)
     if (o.why.n > 0)
         return rw_client_fail(a->err, RW_E_BROKER, "%.*s (%s)", o.why.n, o.why.p,
                               rw_kerr_name(o.error));
-    return rw_client_fail(a->err, RW_E_BROKER, "the quorum answers %s", rw_kerr_name(o.error));
+    return rw_client_fail(a->err, RW_E_BROKER, "the quorum returned %s", rw_kerr_name(o.error));
 }
 
 int rw_admin_describe_quorum(struct rw_admin *a, struct rw_arena *arena,

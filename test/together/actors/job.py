@@ -76,11 +76,11 @@ class Job(Committer):
         self.progress += 1
 
     def recover(self, said):
-        if "the group job gets positions from the bucket" in said:
+        if "the group job gets committed offsets from the bucket" in said:
             self.move_back()
         ledger = self.w.ledger
         is_tiered = any(e.key == "remote.storage.enable" for e in ledger.settings["receipts"])
-        if is_tiered and re.search(r"group job\b|repeats its output", said):
+        if is_tiered and re.search(r"group job\b|duplicates its output", said):
             self.replays.append(Excuse(ended=self.w.disasters[-1].began, row=Row.TIERED_OUTPUT,
                                        topic="payments"))
 

@@ -371,10 +371,10 @@ static void positions_go_back_where_a_topic_is_only_in_the_earlier_source(void *
     m.saved.n_topics = 2;
     assert_int_equal(rw_restore_join(&m.saved, &later, &m.arena, &m.plan.warnings), RW_OK);
     assert_true(newer[0].offset == POSITION && newer[1].offset == 30);
-    assert_true(warns("group g ") && warns("group young ") && !warns("repeat its output"));
+    assert_true(warns("group g ") && warns("group young ") && !warns("duplicate its output"));
     m.saved_position = (struct rw_saved_position){"job", .topic = 1};
     assert_int_equal(rw_restore_join(&m.saved, &later, &m.arena, &m.plan.warnings), RW_OK);
-    assert_true(warns("group job ") && warns("repeat its output"));
+    assert_true(warns("group job ") && warns("duplicate its output"));
 
     begin(RW_RECORDS_ARE_TAKEN_UP);
     m.saved_position.offset = END + 1;

@@ -77,7 +77,7 @@ static void offsets_wait_for_a_leader_until_the_deadline(void **state)
         assert_int_equal(
             rw_list_offsets(cluster, topic, &partition, 1, RW_OFFSET_LATEST, false, &offset, &err),
             RW_E_TIMEOUT);
-        assert_non_null(strstr(err.text, "no leader answers"));
+        assert_non_null(strstr(err.text, "no leader returns"));
         assert_int_equal(broker->now_us >= later_us, has_deadline);
     }
     rw_cluster_free(cluster);

@@ -60,9 +60,9 @@ static void no_broker(const char *raw, int code, const char *words)
 static void tells_what_is_no_broker(void **state)
 {
     (void)state;
-    no_broker("HTTP/1.1 400 Bad Request\r\n\r\n", RW_E_CORRUPT, "answers as an HTTP server");
+    no_broker("HTTP/1.1 400 Bad Request\r\n\r\n", RW_E_CORRUPT, "responds as an HTTP server");
     no_broker("\x15\x03\x03\x01\x02\x02\x32", RW_E_CORRUPT, "expects TLS");
-    no_broker("SSH-2.0-OpenSSH_9.2p1\r\n", RW_E_CORRUPT, "is no broker");
+    no_broker("SSH-2.0-OpenSSH_9.2p1\r\n", RW_E_CORRUPT, "is not a broker");
     no_broker("", RW_E_CLOSED, "closed the connection at the first request");
 }
 

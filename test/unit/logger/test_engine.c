@@ -380,7 +380,7 @@ static void settings_that_are_wrong_are_named(void **state)
         {"appender.f.type=file\nappender.f.path=x\nappender.f.mode=999", "appender.f.mode: octal"},
         {"appender.f.type=console\nappender.f.format=%q", "appender.f: pattern"},
         {"appender.f.type=broker\nappender.f.topic=t\nappender.f.brokers=127.0.0.1:99999",
-         "appender.f.brokers: \"127.0.0.1:99999\" is no broker address"},
+         "appender.f.brokers: \"127.0.0.1:99999\" is not a broker address"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct rollway_logger_options o = {
