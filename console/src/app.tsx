@@ -77,7 +77,7 @@ function Content({ address, access }: { address: Address; access: Polled<Access>
   return (
     <>
       <Title text={PAGES[page]?.name ?? ""} />
-      <p class="empty card">You have no right to see this page.</p>
+      <p class="empty card">You do not have permission to see this page.</p>
     </>
   );
 }
@@ -104,7 +104,7 @@ const ReadOnly = ({ why }: { why: string }) => (
     <span class="tag">read-only</span>{" "}
     {why.includes("rollway.http.rpc.read.only") ? (
       <>
-        This node refuses all changes, because <code>rollway.http.rpc.read.only</code> is set.
+        This node rejects all changes, because <code>rollway.http.rpc.read.only</code> is set.
       </>
     ) : (
       <>

@@ -26,7 +26,7 @@ const { test } = suite;
 
 test("alerts: a search becomes a rule, fires, leads to its lines, is deleted", async (page) => {
   await page.goto(`${broker.url}?page=alerts`);
-  await page.getByText("No rule is here.").waitFor();
+  await page.getByText("There are no rules.").waitFor();
   await broker.send("logs", [`declined ${MARKUP}`, "refused", "accepted"]);
   const create = async () => {
     await page.goto(`${broker.url}?q=declined+OR+refused`);
@@ -53,7 +53,7 @@ test("alerts: a search becomes a rule, fires, leads to its lines, is deleted", a
   await button(page, /^Delete/).click();
   await field(page, /to confirm/).fill(MARKUP);
   await submit(page, "Delete");
-  await page.getByText("No rule is here.").waitFor();
+  await page.getByText("There are no rules.").waitFor();
 });
 
 test(
@@ -65,7 +65,7 @@ test(
     await page.goto(`${broker.url}?page=alerts`);
     await row(page, /Many.*Failing/).waitFor();
     await page.getByRole("alert").getByText("the limit is 1").waitFor();
-    await says(page, "Nothing is known to fire, but not every rule works.");
+    await says(page, "No alert is known to be firing, but some rules are not working.");
     await audit(page, "alerts-failing");
   },
   { viewport: { width: 390, height: 800 } },

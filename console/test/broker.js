@@ -68,7 +68,7 @@ test("a read-only broker offers no change", ["rollway.http.rpc.read.only=true"],
   broker.run("topic", "create", "orders");
   await open(page, { page: "topics", topic: "orders" });
   await says(page, "read-only");
-  await page.getByText("This node refuses all changes").waitFor();
+  await page.getByText("This node rejects all changes").waitFor();
   await says(page, "No records are here.");
   assert.deepEqual(await page.getByRole("button").allTextContents(), ["Show"]);
   await assert.rejects(broker.call("DeleteTopic", { topic: "orders" }), /permission_denied/);
@@ -157,7 +157,7 @@ test("a tiered topic shows what waits for the bucket, and what is in it", [], as
     await open(page, { page: "topics" });
     await button(page, "Create topic").click();
     await field(page, "Name").fill("old");
-    await field(page, /^Cold storage/).selectOption("true");
+    await field(page, /^Tiered storage/).selectOption("true");
     await field(page, "Time on disk").fill("1 h");
     await field(page, "Other settings").fill("segment.ms=1");
     await audit(page, "tiering");
@@ -165,14 +165,14 @@ test("a tiered topic shows what waits for the bucket, and what is in it", [], as
     await link(page, "Partitions").click();
     await broker.produce("old", numbered(0, 1000));
     await broker.produce("old", [{ value: "seals the segment", timeMs: Date.now() + 1000 }]);
-    await page.getByText(/^Waits for the bucket: [\d.]+ kB, due for \d+ s/).waitFor();
+    await page.getByText(/^Pending upload: [\d.]+ kB, due for \d+ s/).waitFor();
     await audit(page, "cold-topic");
     await link(page, "Overview").click();
     await page.getByText(/^due for/).waitFor();
     await audit(page, "cold-overview");
     bucket.answer();
     await page.locator(".facts div", { hasText: /In the bucket[1-9]/ }).waitFor();
-    await page.locator(".facts div", { hasText: /Waits for the bucket0 B$/ }).waitFor();
+    await page.locator(".facts div", { hasText: /Pending upload0 B$/ }).waitFor();
   } finally {
     bucket.remove();
   }
@@ -218,7 +218,7 @@ async function visitorsHaveOnlyTheirRights(page) {
   await button(ann, "Write a record").waitFor();
   await broker.call("DeleteAcl", { acl: { ...acl, resource: "shop-orders" } });
   await open(ann, { page: "nodes" });
-  await says(ann, "You have no right to see this page.");
+  await says(ann, "You do not have permission to see this page.");
   await ann.close();
 }
 

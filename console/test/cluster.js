@@ -96,15 +96,15 @@ test("a move is listed with its progress, until it is stopped or done", async (p
     .waitFor();
   await audit(page, "moves");
   slow.kill("SIGKILL");
-  await button(page, "Stop the move of moving-0").click();
-  await submit(page, "Stop the move");
-  await says(page, "No partition is being moved.");
+  await button(page, "Stop the reassignment of moving-0").click();
+  await submit(page, "Stop the reassignment");
+  await says(page, "No partition is being reassigned.");
   const replicas = async () =>
     (await cluster.call("GetTopic", { topic: "moving" })).partitions[0].replicas.length;
   assert.equal(await replicas(), 1);
   alter("0");
   await until(async () => (await replicas()) === 2);
-  await says(page, "No partition is being moved.");
+  await says(page, "No partition is being reassigned.");
 });
 
 test("a node: its disk and settings, whether it may stop, and maintenance", async (page) => {
@@ -123,7 +123,7 @@ test("a node: its disk and settings, whether it may stop, and maintenance", asyn
   await until(async () => (await row(page, /^kept-. Follower/).count()) === 3);
   await audit(page, "node");
   await link(page, "Settings").click();
-  await row(page, "broker.rack east Node's start").waitFor();
+  await row(page, "broker.rack east Node's startup settings").waitFor();
   await audit(page, "node-settings");
   await button(page, "End maintenance").click();
   await submit(page, "End");
@@ -185,7 +185,7 @@ test("a topic is created, changed, trimmed and deleted", async (page) => {
   await says(page, "No records are here.");
   await cluster.produce("orders", numbered(0, 10));
   await button(page, "Add partitions").click();
-  await field(page, "Partitions in all").fill("2");
+  await field(page, "Total partitions").fill("2");
   await submit(page, "Add");
   await says(page, "2 partitions");
   await button(page, /^Retention/).click();
@@ -203,7 +203,7 @@ test("a topic is created, changed, trimmed and deleted", async (page) => {
   await button(page, "Change retention.ms").click();
   await field(page, "Use").selectOption("default");
   await submit(page, "Save");
-  await row(page, /^retention.ms -1 Node's start/).waitFor();
+  await row(page, /^retention.ms -1 Node's startup settings/).waitFor();
   await link(page, "Partitions").click();
   await button(page, "Trim").click();
   await field(page, "Delete records").selectOption("offset");

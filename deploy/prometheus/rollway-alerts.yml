@@ -13,8 +13,9 @@ groups:
         annotations:
           summary: Broker {{ $labels.instance }} can not be reached
           description: >-
-            Prometheus gets no metrics from it. Is the process there (systemctl status rollway), and does /livez answer? The
-            last lines of its log say why it ended. Nothing acknowledged is lost; a start recovers by itself.
+            Prometheus gets no metrics from it. Check that the process is running (systemctl status rollway) and that /livez
+            responds. The last lines of its log say why it exited. No acknowledged record is lost; recovery at startup is
+            automatic.
 
       - alert: RollwayBrokerRestarts
         expr: changes(process_start_time_seconds[1h]) > 2 and on (job, instance) rollway_application_build
@@ -23,7 +24,7 @@ groups:
         annotations:
           summary: Broker {{ $labels.instance }} was started {{ $value }} times within an hour
           description: >-
-            Something ends it again and again. Look for the reason before each start in its log and in the kernel's (dmesg:
+            The broker keeps exiting. Look for the reason before each start in its log and in the kernel's (dmesg:
             out of memory).
 
       - alert: RollwayNodeTrouble
@@ -51,8 +52,8 @@ groups:
         expr: rollway_cold_lag_seconds > 1800
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has segments that have waited half an hour for the bucket'
-          description: They stay on the disk meanwhile. `rollway cold check` tries the bucket.
+          summary: '{{ $labels.instance }} has segments that have waited half an hour for upload to tiered storage'
+          description: They stay on the local disk meanwhile. `rollway cold check` tests access to the bucket.
 
       - alert: RollwayBackupIsOld
         # From `rollway cluster backup --metrics-file`, or from kube-state-metrics for the chart's CronJob, which may never have succeeded.
@@ -77,7 +78,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: the mirror {{ $labels.instance }} does not keep up with its source
-          description: It is down, or records or positions are not copied. Its output says why.
+          description: It is down, or records or committed offsets are not copied. Its output says why.
 
       - alert: RollwayPartitionsOffline
         expr: rollway_kafka_partitions_offline > 0
@@ -86,33 +87,33 @@ groups:
         annotations:
           summary: '{{ $value }} partitions on {{ $labels.instance }} can not be written'
           description: >-
-            Writing to their disk failed. The broker's log and dmesg name the cause. They return when the disk is sound,
-            unless `rollway cluster health` asks for a restart. See docs/operations/durability.md.
+            Writing to their disk failed. The broker's log and dmesg show the cause. They come back online when the disk works
+            again, unless `rollway cluster health` asks for a restart. See docs/operations/durability.md.
 
       - alert: RollwayPartitionsLeaderless
         expr: rollway_cluster_unavailable_partitions > rollway_kafka_partitions_offline
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} knows {{ $value }} partitions without a leader'
+          summary: '{{ $labels.instance }} reports {{ $value }} partitions without a leader'
           description: >-
-            Nobody can read or write them. Start a broker that had them in sync; `rollway cluster health` names them.
+            Nobody can read or write them. Start a broker that had them in sync; `rollway cluster health` lists them.
 
       - alert: RollwayUnderMinInSync
         expr: rollway_replica_under_min_isr_partitions > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value }} partitions on {{ $labels.instance }} refuse writes with acks=all'
+          summary: '{{ $value }} partitions on {{ $labels.instance }} reject writes with acks=all'
           description: >-
-            Fewer replicas are in sync than min.insync.replicas. Bring the other brokers back; `rollway cluster health` names them.
+            Fewer replicas are in sync than min.insync.replicas. Bring the other brokers back; `rollway cluster health` lists them.
 
       - alert: RollwayUnderReplicated
         expr: rollway_kafka_under_replicated_replicas > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} partitions on {{ $labels.instance }} lack replicas in sync'
+          summary: '{{ $value }} partitions on {{ $labels.instance }} are under-replicated'
           description: >-
             A broker is down or does not keep up; one more failure may stop writes. Do not restart another one now.
 
@@ -130,7 +131,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} takes over partitions again and again'
+          summary: '{{ $labels.instance }} has frequent leader changes'
           description: >-
             Another broker keeps losing its session. The controller's log says which; look at its load and its network.
 
@@ -139,28 +140,29 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} does not hear from the controller'
+          summary: '{{ $labels.instance }} gets no response from the controller'
           description: >-
-            Without it no leader moves and no topic changes. Is the controller running, and can this broker reach it?
+            Without the controller, no leader can be elected and no topic can be changed. Is the controller running, and can this
+            broker reach it?
 
       - alert: RollwayDamageFound
         expr: increase(rollway_storage_damaged_batches_total[1h]) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has found damaged batches'
+          summary: '{{ $labels.instance }} has found corrupt batches'
           description: >-
-            Its disk changes data. The broker's log names the partitions, and whether other replicas have repaired them.
+            Its disk is corrupting data. The broker's log shows the partitions, and whether other replicas have repaired them.
 
       - alert: RollwayWritesRefused
         expr: rollway_storage_disk_free_space_alert == 2
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The disk of {{ $labels.instance }} is full, producers are refused
+          summary: The disk of {{ $labels.instance }} is full, and writes are rejected
           description: >-
-            Make room: delete topics, shorten retention.ms or retention.bytes, enlarge the file system. Writing goes on by
-            itself then. See docs/operations/disk.md.
+            Make room: delete topics, shorten retention.ms or retention.bytes, enlarge the file system. Writes then resume
+            automatically. See docs/operations/disk.md.
 
       - alert: RollwayRecordsDeletedEarly
         expr: increase(rollway_storage_deleted_early_bytes_total[1h]) > 0
@@ -177,8 +179,8 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is nearly full
           description: >-
-            Retention runs more often and did not make enough room. Below rollway.disk.refuse.percent nobody is refused yet.
-            Shorten retention or enlarge the file system.
+            Retention runs more often and did not make enough room. Writes are accepted until usage reaches
+            rollway.disk.refuse.percent. Shorten retention or enlarge the file system.
 
       - alert: RollwayDiskFullSoon
         expr: >-
@@ -189,8 +191,8 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} will be full within four hours
           description: >-
-            At the rate of the last hour. Which topic grows is on the dashboard (Data in, by topic). Shorten its retention, or
-            enlarge the file system.
+            This assumes the growth rate of the last hour. The dashboard shows which topic grows (Data in, by topic). Shorten its
+            retention, or enlarge the file system.
 
       - alert: RollwayRequestErrors
         expr: >-
@@ -199,10 +201,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} answers {{ $labels.rollway_request }} with {{ $labels.rollway_error }}'
+          summary: '{{ $labels.instance }} fails {{ $labels.rollway_request }} requests with {{ $labels.rollway_error }}'
           description: >-
-            {{ $value | humanize }} times a second, for five minutes. Clients repeat what can be repeated, and lose the rest.
-            The name of the error says whose fault it is; the broker's log has more.
+            {{ $value | humanize }} times a second, for five minutes. Clients retry after retriable errors; other requests fail.
+            The error's name shows whether the client or the broker is at fault, and the broker's log has details.
 
       - alert: RollwayProduceSlow
         expr: >-
@@ -213,8 +215,8 @@ groups:
         annotations:
           summary: Producers wait {{ $value | humanizeDuration }} for {{ $labels.instance }}
           description: >-
-            One in a hundred requests takes as long as that. Usually it is the disk (RollwayFlushSlow), a disk that is nearly
-            full (producers are slowed down then), or too little processor time.
+            This is the 99th percentile of produce latency. The usual cause is the disk (RollwayFlushSlow), a disk that is nearly
+            full (producers are slowed down then), or too little CPU time.
 
       - alert: RollwayFlushSlow
         expr: >-
@@ -248,7 +250,7 @@ groups:
         annotations:
           summary: '{{ $value }} partitions on {{ $labels.instance }} cannot be compacted'
           description: >-
-            They grow until this is fixed. The broker's log names them and the cause: make room on the disk, or see
+            They grow until this is fixed. The broker's log shows the partitions and the cause: make room on the disk, or see
             docs/operations/damage.md.
 
       - alert: RollwayTransactionHangs
@@ -268,7 +270,7 @@ groups:
         annotations:
           summary: A queue on {{ $labels.instance }} cannot read its records or store its dead letters
           description: >-
-            The broker's log names the group and the cause. Create the dead letter topic, or see
+            The broker's log shows the group and the cause. Create the dead letter topic, or see
             docs/operations/damage.md.
 
       - alert: RollwayQueueRecordsExpire
@@ -278,7 +280,7 @@ groups:
         annotations:
           summary: Records on {{ $labels.instance }} were deleted before a queue had finished them
           description: >-
-            The broker's log names the group and the topic. Keep its retention above the longest delay and backlog.
+            The broker's log shows the group and the topic. Keep its retention above the longest delay and backlog.
 
       - alert: RollwayIndexFallsBehind
         expr: rollway_search_index_lag_bytes > 1e9 and deriv(rollway_search_index_lag_bytes[10m]) >= 0
@@ -288,7 +290,7 @@ groups:
           summary: The search index of {{ $labels.instance }} is {{ $value | humanize }}B behind
           description: >-
             Searches stay complete, but scan that part and are slower. The broker's log says whether indexing fails; otherwise
-            it lacks processor time. Set rollway.search=off on topics that nobody searches.
+            it lacks CPU time. Set rollway.search=off on topics that nobody searches.
 
       - alert: RollwayDescriptorsShort
         expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) rollway_application_build
@@ -297,7 +299,7 @@ groups:
         annotations:
           summary: Broker {{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open
           description: >-
-            Without any left it can not make segments. Raise LimitNOFILE (systemd) or ulimit -n and restart it, or have fewer
+            When none are left, it cannot create segments. Raise LimitNOFILE (systemd) or ulimit -n and restart it, or have fewer
             partitions.
 
       - alert: RollwayConnectionsShort
@@ -305,18 +307,18 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Broker {{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections that it takes
+          summary: Broker {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its connection limit
           description: >-
-            Further clients wait until others go. The limit is max.connections, or three quarters of the file descriptors
-            (LimitNOFILE). Clients that open a connection for each message are the usual reason.
+            At the limit, new clients wait until others disconnect. The limit is max.connections, or three quarters of the file
+            descriptors (LimitNOFILE). Clients that open a connection for each message are the usual reason.
 
       - alert: RollwayConnectionsRefused
         expr: rate(rollway_rpc_connections_rejected_total[5m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Broker {{ $labels.instance }} refuses connections
-          description: An address has max.connections.per.ip connections. The broker's log names it.
+          summary: Broker {{ $labels.instance }} rejects connections
+          description: A client address has reached max.connections.per.ip. The broker's log shows the address.
 
       - alert: RollwayRequestMemoryShort
         expr: rate(rollway_kafka_memory_waits_total[5m]) > 0
@@ -338,8 +340,8 @@ groups:
         annotations:
           summary: '{{ or $labels.application $labels.instance }} loses log records on their way to {{ $labels.appender }}'
           description: >-
-            The destination refused them for good, or its spool was full. The logger `rollway` of the program says why; what a
-            broker refused may be in the dead-letter topic (rollway dlq list).
+            The destination rejected them permanently, or its spool was full. The logger `rollway` of the program says why;
+            records that a broker rejected may be in the dead-letter topic (rollway dlq list).
 
       - alert: RollwayLoggerDrops
         expr: >-
@@ -351,7 +353,7 @@ groups:
           summary: '{{ or $labels.application $labels.instance }} logs more than can be written'
           description: >-
             Records were dropped for lack of room: in the journal when {{ $labels.appender }} is named here, otherwise in a
-            ring. A larger ring.bytes or journal.bytes gets over peaks; a destination that is always too slow needs less to write.
+            ring. A larger ring.bytes or journal.bytes absorbs bursts; a destination that is always too slow needs less to write.
 
       - alert: RollwayLoggerUnreachable
         expr: rollway_logger_appender_breaker > 0
@@ -368,7 +370,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ or $labels.application $labels.instance }} is held up by its logging'
+          summary: '{{ or $labels.application $labels.instance }} is blocked by its logging'
           description: >-
             Its threads wait {{ $value | humanizePercentage }} of a second in each second until there is room for a record. With
-            overflow = drop they go on and lose records instead; see RollwayLoggerDrops for larger buffers.
+            overflow = drop they continue and lose records instead; see RollwayLoggerDrops for larger buffers.

@@ -45,8 +45,9 @@ tests:
             exp_annotations:
               summary: Broker a can not be reached
               description: >-
-                Prometheus gets no metrics from it. Is the process there (systemctl status rollway), and does /livez answer? The
-                last lines of its log say why it ended. Nothing acknowledged is lost; a start recovers by itself.
+                Prometheus gets no metrics from it. Check that the process is running (systemctl status rollway) and that /livez
+                responds. The last lines of its log say why it exited. No acknowledged record is lost; recovery at startup is
+                automatic.
 
   - name: a disk that fills within hours, and one that is half empty
     interval: 1m
@@ -194,8 +195,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: r, instance: a}
             exp_annotations:
-              summary: a has segments that have waited half an hour for the bucket
-              description: They stay on the disk meanwhile. `rollway cold check` tries the bucket.
+              summary: a has segments that have waited half an hour for upload to tiered storage
+              description: They stay on the local disk meanwhile. `rollway cold check` tests access to the bucket.
 
   - name: backups that are old, that have never succeeded, and that are fresh
     interval: 1h
@@ -237,7 +238,7 @@ tests:
           - exp_labels: {severity: warning, instance: down}
             exp_annotations:
               summary: the mirror down does not keep up with its source
-              description: &mirror It is down, or records or positions are not copied. Its output says why.
+              description: &mirror It is down, or records or committed offsets are not copied. Its output says why.
           - exp_labels: {severity: warning, instance: faulty}
             exp_annotations:
               summary: the mirror faulty does not keep up with its source
@@ -280,23 +281,24 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: r, instance: a}
             exp_annotations:
-              summary: a knows 2 partitions without a leader
+              summary: a reports 2 partitions without a leader
               description: >-
-                Nobody can read or write them. Start a broker that had them in sync; `rollway cluster health` names them.
+                Nobody can read or write them. Start a broker that had them in sync; `rollway cluster health` lists them.
       - eval_time: 40m
         alertname: RollwayUnderMinInSync
         exp_alerts:
           - exp_labels: {severity: critical, job: r, instance: a}
             exp_annotations:
-              summary: 2 partitions on a refuse writes with acks=all
+              summary: 2 partitions on a reject writes with acks=all
               description: >-
-                Fewer replicas are in sync than min.insync.replicas. Bring the other brokers back; `rollway cluster health` names them.
+                Fewer replicas are in sync than min.insync.replicas. Bring the other brokers back; `rollway cluster health` lists
+                them.
       - eval_time: 40m
         alertname: RollwayUnderReplicated
         exp_alerts:
           - exp_labels: {severity: warning, job: r, instance: a}
             exp_annotations:
-              summary: 2 partitions on a lack replicas in sync
+              summary: 2 partitions on a are under-replicated
               description: >-
                 A broker is down or does not keep up; one more failure may stop writes. Do not restart another one now.
       - eval_time: 40m
@@ -312,7 +314,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: r, instance: a}
             exp_annotations:
-              summary: a takes over partitions again and again
+              summary: a has frequent leader changes
               description: >-
                 Another broker keeps losing its session. The controller's log says which; look at its load and its network.
       - eval_time: 40m
@@ -320,14 +322,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: r, instance: a}
             exp_annotations:
-              summary: a does not hear from the controller
+              summary: a gets no response from the controller
               description: >-
-                Without it no leader moves and no topic changes. Is the controller running, and can this broker reach it?
+                Without the controller, no leader can be elected and no topic can be changed. Is the controller running, and can
+                this broker reach it?
       - eval_time: 40m
         alertname: RollwayDamageFound
         exp_alerts:
           - exp_labels: {severity: warning, job: r, instance: a}
             exp_annotations:
-              summary: a has found damaged batches
+              summary: a has found corrupt batches
               description: >-
-                Its disk changes data. The broker's log names the partitions, and whether other replicas have repaired them.
+                Its disk is corrupting data. The broker's log shows the partitions, and whether other replicas have repaired them.

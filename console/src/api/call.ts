@@ -34,7 +34,7 @@ export async function answerOf(request: Promise<Response>) {
   const response = await request;
   if (response.ok) return response;
   const { code, message, error } = await response.json().catch(() => ({}));
-  const fallback = `The broker answered with status ${response.status}.`;
+  const fallback = `The broker responded with status ${response.status}.`;
   throw new Failure(code ?? CODES[response.status] ?? "unknown", message ?? error ?? fallback);
 }
 

@@ -150,7 +150,9 @@ function Rules({ groups }: { groups: RuleGroup[] }) {
       {rows.length > 0 && <h2>{counted(alerts.length, "alert")}</h2>}
       {rows.length > 0 && !alerts.length && (
         <p class="empty card">
-          {isSure ? "Nothing fires." : "Nothing is known to fire, but not every rule works."}
+          {isSure
+            ? "No alert is firing."
+            : "No alert is known to be firing, but some rules are not working."}
         </p>
       )}
       {alerts.slice(0, ALERTS_SHOWN).map((alert) => (
@@ -170,7 +172,7 @@ function Rules({ groups }: { groups: RuleGroup[] }) {
           idOf={({ id }) => id}
           empty={
             <>
-              No rule is here. Make one from a <Link to={{ page: "search" }}>search</Link>, or
+              There are no rules. Create one from a <Link to={{ page: "search" }}>search</Link>, or
               with <code>rollway alert load</code>.
             </>
           }

@@ -20,7 +20,7 @@ export const coldFacts = (cold: Cold) => ({
     coldSize(cold),
     cold.unknownPartitions > 0 && `${counted(cold.unknownPartitions, "partition")} not known`,
   ],
-  "Waits for the bucket": [size(known(cold, "waitingBytes")), dueText(cold)],
+  "Pending upload": [size(known(cold, "waitingBytes")), dueText(cold)],
 });
 
 /** For rows of which at least one is tiered; none otherwise. */
@@ -34,7 +34,7 @@ export function coldColumns<T extends { cold?: Cold }>(rows: T[]): Column<T>[] {
       cell: ({ cold }) => (cold ? coldSize(cold) : UNKNOWN),
     },
     {
-      name: "Waits",
+      name: "Pending",
       class: "number widest",
       width: 170,
       key: ({ cold }) => known(cold, "waitingBytes"),

@@ -156,7 +156,7 @@ export function GroupPage({ group, tab }: { group: string; tab?: string }) {
             confirm={group}
             run={remove}
           >
-            <p>Its offsets are forgotten. Stop its members first.</p>
+            <p>Its committed offsets are deleted. Stop its members first.</p>
           </Action>
         )}
       </Title>

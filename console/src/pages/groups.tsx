@@ -94,15 +94,15 @@ const DeadLetters = () => (
     {({ topics }) => (
       <>
         <Table
-          label="Topics of dead letters"
+          label="Dead-letter topics"
           columns={TOPIC_COLUMNS.filter(({ name }) => ["Topic", "Records", "Size"].includes(name))}
           rows={topics.filter(({ name }) => name.endsWith(".dlq"))}
           idOf={({ name }) => name}
           empty="No topic's name ends in .dlq."
         />
         <p class="dim">
-          Open a topic to see why its records were given up, and to replay them. The page of a queue
-          links to its own topic of dead letters, whatever that is called.
+          Open a topic to see why its records failed, and to replay them. The page of a queue links
+          to its own dead-letter topic, whatever its name.
         </p>
       </>
     )}

@@ -50,7 +50,7 @@ function MovePartition({ topic, partition }: Place) {
   const move = async ({ replicas = "", fewer }: Values) => {
     const ids = replicas.split(/[\s,]+/).filter(Boolean);
     if (!ids.length || ids.some((id) => !/^\d+$/.test(id)))
-      throw mistake("Type the numbers of nodes, such as 2, 3, 1.");
+      throw mistake("Type node ids, such as 2, 3, 1.");
     if (ids.length < target.length && !fewer)
       throw mistake(`It has ${counted(target.length, "replica")}. Tick the box to have fewer.`);
     await call("MovePartition", { topic, partition: partition.index, replicas: ids.map(Number) });
@@ -66,11 +66,11 @@ function MovePartition({ topic, partition }: Place) {
       />
       <NodesToChoose />
       <label class="tick">
-        <input type="checkbox" name="fewer" /> It may have fewer replicas than now
+        <input type="checkbox" name="fewer" /> Allow fewer replicas than now
       </label>
       <p>
-        Each new node copies {size(numberOf(partition.bytes))} as fast as it can. Writes and reads
-        go on.
+        Each new node copies {size(numberOf(partition.bytes))} without a throttle. Writes and reads
+        continue.
       </p>
     </Action>
   );
@@ -94,7 +94,7 @@ export const ElectPreferred = ({ topic }: { topic?: string }) => (
   >
     <p>
       The first replica of each partition{topic && ` of ${topic}`} becomes its leader, if it is in
-      sync. Nothing is lost, and clients follow by themselves.
+      sync. Nothing is lost, and clients switch automatically.
     </p>
   </Action>
 );
@@ -126,10 +126,10 @@ function CancelMove({ move: { topic, partition } }: { move: Move }) {
   };
   return (
     <Action
-      label={`Stop the move of ${topic}-${partition}`}
+      label={`Stop the reassignment of ${topic}-${partition}`}
       needs="cluster:alter"
       text="Stop"
-      submit="Stop the move"
+      submit="Stop the reassignment"
       run={cancel}
     >
       <p>The partition keeps the replicas that it had, and what was copied is deleted.</p>
@@ -164,13 +164,13 @@ const COLUMNS: Column<Move>[] = [
 
 export const Moves = ({ moves }: { moves: Move[] }) => (
   <section>
-    <h2>Moves under way{moves.length >= 1000 && ", the first 1,000"}</h2>
+    <h2>Reassignments in progress{moves.length >= 1000 && ", the first 1,000"}</h2>
     <Table
-      label="Moves"
+      label="Reassignments"
       columns={COLUMNS}
       rows={moves}
       idOf={({ topic, partition }) => `${topic}/${partition}`}
-      empty="No partition is being moved."
+      empty="No partition is being reassigned."
     />
   </section>
 );

@@ -58,7 +58,7 @@ function StopVerdict({
         <Badge tone={answer.mayStop ? "good" : "bad"}>
           {answer.mayStop ? `Yes, node ${node} may stop.` : `No, node ${node} may not stop.`}
         </Badge>{" "}
-        {answer.mayStop && "Writes would go on, as long as no other node stops. "}
+        {answer.mayStop && "Writes would continue, as long as no other node stops. "}
         {!answer.mayStop && answer.unavoidable && "Waiting does not help. "}
         <span class="dim">As of {formatTime(at).slice(11, 19)}.</span>
       </p>
@@ -197,7 +197,7 @@ function Body({ id, tab, detail }: { id: number; tab?: string; detail: Answers["
         columns={DISK_COLUMNS}
         rows={detail.disks}
         idOf={({ path }) => path}
-        empty="The node does not answer, so its disk and its sizes are not known."
+        empty="The node does not respond, so its disk and its sizes are not known."
       />
       <Tabs at={{ page: "nodes", node: `${id}` }} tabs={tabs} tab={tab} />
       {tab === "settings" && maySeeSettings ? (
@@ -226,7 +226,7 @@ export function NodePage({ id, tab }: { id: number; tab?: string }) {
       </div>
       {cluster && <Findings cluster={findingsOf(cluster, id)} />}
       {cluster && !node ? (
-        <p class="empty card">Node {id} is no broker, so it has no partitions.</p>
+        <p class="empty card">Node {id} is not a broker, so it has no partitions.</p>
       ) : (
         <Loaded from={polled}>{(detail) => <Body id={id} tab={tab} detail={detail} />}</Loaded>
       )}

@@ -55,7 +55,7 @@ export function NodeTable({ cluster }: { cluster: Cluster }) {
 function VoterState({ voter, leader }: { voter: Voter; leader: number }) {
   const silentMs = numberOf(voter.silentMs);
   if (voter.id === leader) return <Badge tone="good">Leader</Badge>;
-  if (silentMs === undefined) return <Badge tone="bad">Not heard of</Badge>;
+  if (silentMs === undefined) return <Badge tone="bad">No contact</Badge>;
   if (silentMs < SILENT_MS) return <Badge tone="good">Follower</Badge>;
   return <Badge tone="bad">Silent for {duration(silentMs)}</Badge>;
 }

@@ -20,7 +20,9 @@ function FirstSteps({ cluster: { nodes } }: { cluster: Cluster }) {
   return (
     <section class="card steps">
       <h2>There are no topics yet</h2>
-      <p>Write a record. Its topic is made on the way, and any Kafka client can do the same:</p>
+      <p>
+        Write a record. Its topic is created automatically, and any Kafka client can do the same:
+      </p>
       <pre>echo hello | rollway produce greetings -b {`${node?.host}:${node?.port}`}</pre>
       {access?.ingests && (
         <>

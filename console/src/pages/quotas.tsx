@@ -17,19 +17,19 @@ const KINDS = {
 };
 
 const RATES = [
-  { key: "producer_byte_rate", column: "Writes", label: "Bytes written a second", unit: "/s" },
-  { key: "consumer_byte_rate", column: "Reads", label: "Bytes read a second", unit: "/s" },
+  { key: "producer_byte_rate", column: "Writes", label: "Bytes written per second", unit: "/s" },
+  { key: "consumer_byte_rate", column: "Reads", label: "Bytes read per second", unit: "/s" },
   { key: "request_percentage", column: "Time", label: "Per cent of a thread's time", unit: " %" },
   {
     key: "controller_mutation_rate",
     column: "Partitions",
-    label: "Partitions created or deleted a second",
+    label: "Partitions created or deleted per second",
     unit: "/s",
   },
   {
     key: "connection_creation_rate",
     column: "Connections",
-    label: "New connections a second",
+    label: "New connections per second",
     unit: "/s",
   },
 ];
@@ -91,7 +91,7 @@ function NewFields() {
           key={type}
           label={NAMES[type] ?? ""}
           name={type}
-          placeholder="each without its own"
+          placeholder="all without their own quota"
         />
       ))}
       <RateFields isAddress={kind === "ip"} />

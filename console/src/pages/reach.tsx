@@ -42,12 +42,12 @@ const TurnOn = () => (
 const ComeLocally = () => (
   <section class="card steps">
     <h2>This console is open only to the node's own machine</h2>
-    <p>Bring its port to your machine in one of these ways, and open http://localhost:9644/:</p>
+    <p>Forward its port to your machine in one of these ways, and open http://localhost:9644/:</p>
     <pre>
       {`ssh -L 9644:localhost:9644 ${location.hostname}\nkubectl port-forward service/rollway 9644`}
     </pre>
     <p>
-      Or open it to all who have a login: set <code>rollway.http.rpc</code> and{" "}
+      Or open it to all authenticated users: set <code>rollway.http.rpc</code> and{" "}
       <code>rollway.http.search</code> to <code>on</code>, with users or a password in their{" "}
       <code>.token</code> settings.
     </p>
@@ -75,12 +75,13 @@ export function Elsewhere({ node, consoles }: { node: number; consoles: Console[
   const hosts = others.map(({ host }) => printable(host)).join(", ");
   return (
     <p class="lost">
-      <b>Node {node}, which serves this page, does not answer.</b> The page goes on when it is back.
+      <b>Node {node}, which serves this page, does not respond.</b> The page resumes when the node
+      is back.
       {linked.length > 0 && " Or open it at another node: "}
       {linked.map((other) => (
         <a href={other.url + location.search}>Node {other.node}</a>
       ))}
-      {!linked.length && hosts && ` Or bring the port of another node to your machine: ${hosts}.`}
+      {!linked.length && hosts && ` Or forward the port of another node to your machine: ${hosts}.`}
     </p>
   );
 }

@@ -30,11 +30,11 @@ const KEYS: Key[] = [
 const TIERING_KEYS: Key[] = [
   {
     name: "remote.storage.enable",
-    label: "Cold storage",
+    label: "Tiered storage",
     options: { true: "copy records to the bucket", false: "keep records only on disks" },
   },
-  { name: "local.retention.ms", label: "Time on disk, with cold storage", scale: TIME },
-  { name: "local.retention.bytes", label: "Size on disk, with cold storage", scale: SIZE },
+  { name: "local.retention.ms", label: "Time on disk, with tiered storage", scale: TIME },
+  { name: "local.retention.bytes", label: "Size on disk, with tiered storage", scale: SIZE },
 ];
 
 const policyOf = (value: string) => value.split(",").sort().join();
@@ -51,7 +51,7 @@ function KeyField({ of: key, settings }: { of: Key; settings: Setting[] }) {
   const { name, label, scale, options = {} } = key;
   const own = ownOf(key, settings);
   const now = own ? "" : typedOf(key, settings.find((s) => s.name === name)?.value);
-  const fallback = now ? `default: ${now === "-2" ? "as the retention" : now}` : "default";
+  const fallback = now ? `default: ${now === "-2" ? "same as the retention" : now}` : "default";
   if (!scale)
     return <Choice label={label} name={name} options={{ "": fallback, ...options }} first={own} />;
   const placeholder = `${fallback}; or ${scale.example}`;
@@ -90,7 +90,7 @@ export function ChangeRetention({ detail: { topic, settings } }: { detail: Topic
   return (
     <Action label="Retention" needs="topic:alter-configs" submit="Save" run={save}>
       <RetentionFields settings={settings} />
-      <p>If you lower a limit, the records beyond it are deleted within minutes, for good.</p>
+      <p>If you lower a limit, the records beyond it are permanently deleted within minutes.</p>
     </Action>
   );
 }

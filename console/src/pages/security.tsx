@@ -118,7 +118,7 @@ function CreateAcl() {
       <Choice
         label="Match"
         name="match"
-        options={{ name: "this name", prefix: "names that begin so" }}
+        options={{ name: "this name", prefix: "names with this prefix" }}
       />
       <Field label="From host" name="host" defaultValue="*" required />
     </Action>
@@ -166,7 +166,7 @@ function Acls({ enforced, acls }: Answers["ListAcls"]) {
     return (
       <p class="empty card">
         ACLs are off, so whoever can connect may do everything. <code>rollway secure</code> sets up
-        TLS, logins and ACLs.
+        TLS, authentication and ACLs.
       </p>
     );
   return (
@@ -180,7 +180,7 @@ function Acls({ enforced, acls }: Answers["ListAcls"]) {
         columns={ACL_COLUMNS}
         rows={shown}
         idOf={(acl) => JSON.stringify(acl)}
-        empty={acls.length ? "No ACL has these words." : "There are no ACLs."}
+        empty={acls.length ? "No ACL matches." : "There are no ACLs."}
       />
     </>
   );

@@ -10,7 +10,7 @@ const SOURCES: Record<string, string> = {
   SOURCE_GROUP: "This group",
   SOURCE_BROKER: "This node",
   SOURCE_CLUSTER: "Cluster",
-  SOURCE_FILE: "Node's start",
+  SOURCE_FILE: "Node's startup settings",
   SOURCE_DEFAULT: "Default",
 };
 

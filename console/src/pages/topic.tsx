@@ -108,7 +108,7 @@ function Changes({ detail }: { detail: TopicDetail }) {
           Records stay where they are, but new ones may go to another partition than their key had.
         </p>
         <Field
-          label="Partitions in all"
+          label="Total partitions"
           name="partitions"
           type="number"
           min={partitions + 1}
@@ -125,7 +125,7 @@ function Changes({ detail }: { detail: TopicDetail }) {
         confirm={topic}
         run={remove}
       >
-        <p>All its records are deleted for good.</p>
+        <p>All its records are permanently deleted.</p>
       </Action>
     </>
   );
@@ -147,7 +147,7 @@ function Summary({ topic }: { topic: Topic }) {
         {size(numberOf(topic.bytes))}
         {topic.cold && ` on disk, ${coldSize(topic.cold)} in the bucket`}
       </span>
-      {topic.cold && <span>Waits for the bucket: {waitingText(topic.cold)}</span>}
+      {topic.cold && <span>Pending upload: {waitingText(topic.cold)}</span>}
       {topic.cleanupPolicy !== undefined && (
         <span>
           Cleanup: {cleanupText(topic)}. Retention: {retentionText(topic)}

@@ -98,7 +98,7 @@ function CreateTopic() {
     const { set } = retentionOf(values);
     const others = pairsOf(settings);
     const [twice] = others.find(([name]) => name in set) ?? [];
-    if (twice) throw mistake(`${twice} is set by a field and by a line.`);
+    if (twice) throw mistake(`${twice} is set both in a field and under other settings.`);
     await call("CreateTopic", {
       topic,
       partitions: Number(partitions),

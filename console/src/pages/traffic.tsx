@@ -47,7 +47,7 @@ export function Traffic() {
   if (!answer || !lines) return <p class="dim">{failure?.message}</p>;
   const common = { times: lines.times, span: SPAN_MS };
   const remarks = [
-    ...answer.missing.map((id) => `Node ${id} is left out: it does not answer.`),
+    ...answer.missing.map((id) => `Node ${id} is not included: it does not respond.`),
     ...lines.gaps,
   ];
   const disk = answer.nodes.length > 1 ? "Least free disk space" : "Free disk space";
@@ -93,7 +93,7 @@ export function TopicTraffic({ topic }: { topic: string }) {
             </div>
             <p class="dim">
               Up to ten minutes, in steps of {steps.stepMs / 1000} seconds.
-              {steps.incomplete.map((id) => ` What node ${id} has served is missing in part.`)}
+              {steps.incomplete.map((id) => ` Some traffic of node ${id} is missing.`)}
             </p>
           </section>
         );

@@ -41,7 +41,9 @@ function useDecoded(base64: string | undefined, wanted?: string, usual?: Format)
   const [format, remark] = useMemo(() => {
     const fitting = wanted ? formatFor(bytes, wanted) : guess;
     const misfit = wanted && wanted !== fitting && bytes.length > 0;
-    const instead = misfit ? `It does not fit, and is shown as ${FORMATS[fitting]}. ` : "";
+    const instead = misfit
+      ? `It is not valid in that format, and is shown as ${FORMATS[fitting]}. `
+      : "";
     return [fitting, instead + remarkOn(fitting, bytes)] as const;
   }, [bytes, wanted, guess]);
   const upTo = useCallback((limit: number) => shownAs(format, bytes, limit), [bytes, format]);

@@ -47,7 +47,7 @@ export function Replay({ topic, records }: { topic: string; records: StoredRecor
         const { code, message } = failureOf(error);
         throw new Failure(
           code,
-          `${message} ${sent.current.size} were sent; Replay goes on from there.`,
+          `${message} ${sent.current.size} were sent; Replay resumes from there.`,
         );
       });
       sent.current.add(letter);

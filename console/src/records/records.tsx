@@ -244,7 +244,7 @@ function Found({
   }));
   const found = `${rows.length < FOUND_MAX ? "" : "The newest "}${count(rows.length)} found`;
   const took = `${found} in ${Math.ceil((cost?.elapsed_us ?? 0) / 1000)} ms`;
-  const none = groups.length ? "This query counts: open it in Search." : "No records match.";
+  const none = groups.length ? "This query aggregates: open it in Search." : "No records match.";
   return (
     <>
       <Problems problems={state === "failed" ? [error ?? ""] : []} />

@@ -58,7 +58,7 @@ function PartFields({ part, record }: { part: Part; record?: StoredRecord }) {
   const shown = (as: Encoding) => edited ?? (old?.length ? typedAs(old, as) : "");
   const ways = Object.entries(ENCODINGS).map(([as, name]) => [
     as,
-    shown(as as Encoding) === undefined ? `${name}, typed anew` : name,
+    shown(as as Encoding) === undefined ? `${name}, retyped` : name,
   ]);
   return (
     <>
@@ -130,7 +130,7 @@ function Fields({ record }: { record?: StoredRecord }) {
   const headers = useMemo(() => record?.headers.map(headerLine).join("\n"), [record]);
   return (
     <>
-      {record && <p>This adds a record with the present time. The old one stays.</p>}
+      {record && <p>This adds a record with the current time. The old one stays.</p>}
       <PartFields part="key" record={record} />
       <PartFields part="value" record={record} />
       <Lines

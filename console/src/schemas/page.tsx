@@ -20,7 +20,7 @@ const COLUMNS: Column<Version>[] = [
 
 function Subjects({ latest }: { latest: Version[] }): JSX.Element {
   const rows = useFiltered(latest, (row) => `${row.subject} ${typeOf(row)}`);
-  const none = "No schema is here. Serializers add theirs, and so does rollway schema register.";
+  const none = "There are no schemas. Serializers add theirs, and so does rollway schema register.";
   return (
     <>
       <div class="tools">

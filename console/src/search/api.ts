@@ -60,7 +60,7 @@ async function open(params: Params, signal: AbortSignal) {
   if (response.ok && response.body) return response.body;
   const answer = (await response.json().catch(() => ({}))) as { error?: string };
   const Failure = response.status < 500 && response.status !== 429 ? Refusal : Error;
-  throw new Failure(answer.error ?? `The broker answered with status ${response.status}.`);
+  throw new Failure(answer.error ?? `The broker responded with status ${response.status}.`);
 }
 
 /** Long integers are quoted first, because JSON.parse would round them. */
@@ -82,5 +82,5 @@ export async function stream(params: Params, signal: AbortSignal, take: (m: Mess
       take(message);
       if (message.type === "end") return;
     }
-  throw new Error("The answer broke off.");
+  throw new Error("The response was interrupted.");
 }

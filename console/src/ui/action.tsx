@@ -7,7 +7,7 @@ import { refresh } from "../api/poll";
 import { printable } from "./format";
 import { Problems } from "./page";
 
-const UNSURE = "No answer came. The change may have been made: look before you try again.";
+const UNSURE = "There was no response. The change may have been made: check before you try again.";
 
 export type Values = Record<string, string | undefined>;
 

@@ -45,6 +45,6 @@ export function parsed(typed: string, { units, unlimited, example }: Scale) {
   if (text === unlimited || text === "-1") return "-1";
   const [, whole, fraction = "", name] = /^(\d+)(?:\.(\d+))?\s*([a-z]+)$/.exec(text) ?? [];
   const one = Object.entries(units).find(([unit]) => unit.toLowerCase() === name)?.[1];
-  if (!one) throw mistake(`"${typed}" is not such as ${example}.`);
+  if (!one) throw mistake(`"${typed}" is not valid. Use a value such as ${example}.`);
   return `${(BigInt(whole + fraction) * BigInt(one)) / 10n ** BigInt(fraction.length)}`;
 }

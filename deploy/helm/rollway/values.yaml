@@ -8,9 +8,9 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The number of nodes. Drain a node before you take it away.
+# The number of nodes. Drain a node before you remove it.
 replicas: 3
-# So many of the first nodes also keep the metadata quorum. It cannot be changed after the installation.
+# How many of the first nodes are also voters of the metadata quorum. It cannot be changed after the installation.
 voters: 3
 # The default is derived from the namespace and the name of the release.
 clusterId: ""
@@ -19,7 +19,7 @@ clusterId: ""
 kafkaControllers:
   # host:port of each.
   servers: []
-  # The default is what the nodes speak among themselves.
+  # The default is the inter-broker security protocol.
   securityProtocol: ""
 
 tls:
@@ -27,7 +27,7 @@ tls:
   secret: ""
 
 auth:
-  # A secret with a password under each user's name. It turns logins and ACLs on, and must have the keys admin and node.
+  # A secret with a password under each user's name. It turns authentication and ACLs on, and must have the keys admin and node.
   secret: ""
   # For each user, the arguments of `rollway acl allow USER`, one list for each call:
   #   billing: [[consumer, --topic, orders, --group, billing]]
@@ -37,16 +37,16 @@ auth:
 external:
   # NodePort or LoadBalancer.
   type: ""
-  # The name that clients are told, such as kafka-{node}.example.org. With NodePort the default is the machine's address.
+  # The advertised host name, such as kafka-{node}.example.org. With NodePort the default is the machine's address.
   host: ""
   # With NodePort, node N has this port plus N.
   firstNodePort: 31090
   annotations: {}
   loadBalancerSourceRanges: []
-  # Allows access from outside without TLS or without logins.
+  # Allows access from outside without TLS or without authentication.
   insecure: false
 
-# An S3-compatible bucket for cold storage.
+# An S3-compatible bucket for tiered storage.
 bucket:
   name: ""
   # Such as https://s3.eu-west-1.amazonaws.com.
@@ -54,7 +54,7 @@ bucket:
   region: us-east-1
   # The default is NAMESPACE/RELEASE/.
   prefix: ""
-  # A secret whose key `credentials` has the form of ~/.aws/credentials. The nodes follow its changes.
+  # A secret whose key `credentials` has the form of ~/.aws/credentials. The nodes reload it when it changes.
   secret: ""
 
 # The pods' service account. With a role for it, the bucket needs no secret.
@@ -90,7 +90,7 @@ backup:
 collect:
   enabled: false
   topic: logs
-  # The machines' folders that are read.
+  # The host directories to read.
   folders: [/var/log/pods]
   # Such as [--exclude=kube-system_*, --label=cluster=prod].
   options: []
@@ -103,10 +103,10 @@ collect:
   nodeSelector: {}
   tolerations: [{operator: Exists}]
 
-# How long a pod that is to end waits for a yes from `rollway cluster may-stop`.
+# How long a terminating pod waits for `rollway cluster may-stop` to succeed.
 mayStopWaitSeconds: 1800
 
-# Further keys of server.properties. They win over those of the chart.
+# Further keys of server.properties. They override those of the chart.
 config: {}
 
 storage:

@@ -1,6 +1,6 @@
 {{- $v := .Values }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
-{{- fail "the name of the release becomes that of services: it must begin with a letter, and have no dot and at most 45 characters" }}
+{{- fail "the release name is used as the name of services: it must begin with a letter, and have no dot and at most 45 characters" }}
 {{- end }}
 {{- if and (gt (int $v.replicas) 0) (lt (int $v.replicas) (int (include "rollway.voters" .))) }}
 {{- fail "replicas is less than voters: a new cluster of one or two nodes needs voters=1" }}
@@ -12,7 +12,7 @@
 {{- fail "kafkaControllers.securityProtocol needs kafkaControllers.servers" }}
 {{- end }}
 {{- if and $v.auth.allow (not $v.auth.secret) }}
-{{- fail "auth.allow needs auth.secret: without logins everybody may do everything" }}
+{{- fail "auth.allow needs auth.secret: without authentication everybody may do everything" }}
 {{- end }}
 {{- if and $v.external.type (not (or $v.external.insecure (and $v.tls.secret $v.auth.secret))) }}
 {{- fail "external: set tls.secret and auth.secret, or external.insecure=true if the network is trusted" }}
