@@ -155,7 +155,7 @@ static int ask_until_answered(struct rw_cluster *c, struct query *q, struct rw_a
             rw_client_fail(err, rc, "topic %s: no leader returns its offsets (partition %d: %s)",
                            pending->topic->name, pending->partition,
                            q->last_error ? rw_kerr_name(q->last_error) : "none can be reached");
-            rw_client_hint(err, "rollway cluster health tells more");
+            rw_client_hint(err, "rollway cluster health shows details");
             return rc;
         }
         rc = refresh_pending(c, q, arena, err);

@@ -156,7 +156,7 @@ static void refused(struct rw_client_producer *p, struct batch *b,
     rw_buf_deinit(&what);
     if (m->error_code == RW_KERR_MESSAGE_TOO_LARGE)
         rw_client_hint(&err,
-                       "rollway topic alter %s -s max.message.bytes=%zu lets the topic take it",
+                       "rollway topic alter %s -s max.message.bytes=%zu raises the topic's limit",
                        b->part->topic->name, b->bytes.n);
     rw_producer_finish(p, b, -1, code, &err);
 }

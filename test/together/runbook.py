@@ -109,7 +109,7 @@ def back_up(w, *more, is_slow=True):
 
 def misses_deleted_topic(w, done):
     """The first backup of a restored cluster is refused if a topic has been deleted since."""
-    named = re.search(r"has begun anew, .* such as ([a-z]+)", done.err)
+    named = re.search(r"cluster was recreated, .* such as ([a-z]+)", done.err)
     since = Span(w.ledger.saved_before(CLUSTER))
     return (named and named[1] in w.topics and any(map(since.meets, w.disasters))
             and any(map(since.meets, w.topics[named[1]].absences)))

@@ -7,7 +7,7 @@
 #include "client/admin/group_list.h"
 #include "client/offsets.h"
 
-#define RW_MIRROR_ANEW_HINT    "delete the copy to have it mirrored again, or skip it with --exclude"
+#define RW_MIRROR_ANEW_HINT    "delete the copy to mirror it again, or skip it with --exclude"
 #define RW_MIRROR_EXCLUDE_KEY  "rollway.restore.exclude"
 #define RW_MIRROR_DIVERGED_KEY "rollway.restore.diverged"
 /* With the source's id, it is the `moment` of the saved cluster. */

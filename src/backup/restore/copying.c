@@ -23,7 +23,7 @@ static int judge_failure(struct rw_restore *r, const struct rw_partition_copy *p
     if (rc != RW_E_CORRUPT && rc != RW_E_NOT_FOUND)
         return rw_restore_unreadable(r->caller, p->unreadable, rc);
     rw_restore_fault(
-        r->caller, "rollway backup verify shows which generations are whole",
+        r->caller, "rollway backup verify shows which generations are intact",
         "%s is not restored, and rejects writes: %s is corrupt or missing in the backup",
         r->plan.topics[p->topic->index].is->name, p->unreadable);
     r->caller->has_damage = r->topics[p->topic->index].lacks_records = true;

@@ -425,7 +425,7 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schem
     if (source->n_left_out > 0)
         rw_admin_tell(m->admin,
                       "%" PRIu64 " entries of %s are skipped, such as contexts, aliases, or ids "
-                                 "that it has assigned twice",
+                      "that it has assigned twice",
                       source->n_left_out, m->source);
 }
 

@@ -326,7 +326,7 @@ static int backup_records(struct backup *b, const char *dir, bool *ret_fatal)
     if (b->now.data && rc == RW_E_NOT_FOUND && !b->copy.target_failed && !rw_log_is_log_dir(dir))
         return RW_EXIT_OK; /* deleted meanwhile */
     if (!rc && kept && !checked)
-        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings them back",
+        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "restore them with rollway log restore",
                            "%s: offsets %" PRId64 " to %" PRId64
                            " are missing or corrupt: its last copy has them, and is kept in %s",
                            dir, end, kept->end - 1, b->dest);
@@ -437,7 +437,7 @@ static int keep_if_lost(struct backup *b, const char *dir, const struct rw_backu
     if (rc)
         return report(b, dir, rc);
     return rw_cli_fail(
-        b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings it back",
+        b->cli, RW_EXIT_UNHEALTHY, "restore it with rollway log restore",
         "%s/%s is missing or empty, and %s: its last copy is kept in %s", dir, old->name,
         topics ? "its topic still exists" : "the metadata log cannot be read", stored.s);
 }

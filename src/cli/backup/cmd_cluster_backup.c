@@ -180,7 +180,7 @@ static int add_generation(struct backup *b)
     if (!b->run.reports_loss)
         return RW_EXIT_OK;
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
-                       "rollway cluster restore restores them; to continue without them, back up "
+                       "rollway cluster restore recovers them; to continue without them, back up "
                        "once with --accept-loss",
                        "the cluster has lost records that generation %s has",
                        b->run.before.name.id);

@@ -111,7 +111,7 @@ static int open_generation(struct command *c)
         return rw_backup_place_fail(&c->place, name->id, rc);
     rc = rw_generation_source_read(s);
     if (rc == RW_E_INVAL)
-        return rw_cli_fail(c->cli, RW_EXIT_FAILED, "rollway log restore brings it back",
+        return rw_cli_fail(c->cli, RW_EXIT_FAILED, "restore it with rollway log restore",
                            "%s is the backup of a directory, not of a running cluster", path);
     status = rc ? rw_backup_place_fail(&c->place, RW_BACKUP_METADATA_LOG, rc) : check_operands(c);
     if (status)

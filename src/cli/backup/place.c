@@ -66,7 +66,7 @@ int rw_backup_place_fail(const struct rw_backup_place *place, const char *what, 
                            "%s: %s: %s", path, what, rw_in_bucket_failure());
     if (code == RW_E_CORRUPT || code == RW_E_NOT_FOUND)
         return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
-                           "rollway backup verify shows which generations are whole",
+                           "rollway backup verify shows which generations are intact",
                            "%s: %s is corrupt or missing", path, what);
     if (code == RW_E_UNSUPPORTED)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s: another version of rollway has made %s",
