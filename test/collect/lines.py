@@ -222,7 +222,7 @@ def _():
         "core.log is not read: it is binary",
         "wtmp is not read: it is binary",
         "it is UTF-32",
-        "cut.log.1.gz is damaged",
+        "cut.log.1.gz is corrupt",
     }
     for words in causes:
         c.says(words)
