@@ -5,6 +5,7 @@ import json
 from http.client import HTTPException
 
 from actor import LOGIN, Actor
+from kit import until
 from ledger import Span, Stored
 from world import id_in
 
@@ -17,15 +18,17 @@ class Searcher(Actor):
                 self.search(self.rng.choice(topics))
 
     def ask(self, topic, query):
+        """No rows: the broker has reported an error."""
         status, body = self.any_node().call("/api/v1/search", None, LOGIN, query=query, topic=topic,
                                             limit=100000)
-        return json.loads(b"[%s]" % b",".join(body.splitlines())) if status == 200 else []
+        rows = json.loads(b"[%s]" % b",".join(body.splitlines())) if status == 200 else []
+        return rows if rows and rows[-1]["type"] == "end" else []
 
     def search(self, topic):
         w = self.w
         with Span() as moment:
             rows = self.ask(topic, "*")
-        if not rows or rows[-1]["type"] != "end":
+        if not rows:
             return
         found = [Stored(0, r["offset"], None, id_in(r["line"]), None) for r in rows if "line" in r]
         w.ledger.witness(topic, found)
@@ -39,7 +42,8 @@ class Searcher(Actor):
     def check(self, logs):
         for topic in self.w.names(has_lines=True):
             read = sum('"info"' in record.value for record in logs[topic])
-            counted = sum(row.get("count", 0) for row in self.ask(topic, "level:info | count"))
+            rows = until(lambda: self.ask(topic, "level:info | count"), f"{topic} is not searched")
+            counted = sum(row.get("count", 0) for row in rows)
             if counted != read:
                 self.w.find(3, f"a search of {topic}", [f"counts {counted}, a consumer {read}"])
 
