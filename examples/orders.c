@@ -1,5 +1,5 @@
 /* Logs orders and is killed at once, as by kill -9: orders COUNT. With 0 it ends as programs
- * should. See docs/logger/quickstart.md. */
+ * should. See docs/logger/README.md. */
 #include <rollway/logger.h>
 #include <signal.h>
 #include <stdio.h>

@@ -239,7 +239,7 @@ void rw_sim_history_meet(struct rw_sim_history *h, const struct rw_batch *b,
         return;
     }
     const struct rw_sim_entry *was = &h->entries[r->offset];
-    /* docs/operations/data-loss.md: a full disk can cost a lone broker the witness of a damaged
+    /* docs/operations/durability.md: a full disk can cost a lone broker the witness of a damaged
      * epoch. */
     const bool may_have_wrong_epoch = was->is_damaged && rw_sim_node(1)->was_ever_starved;
     RW_SIM_CHECK(!was->is_known || (was->content == e.content && was->tag.serial == e.tag.serial &&

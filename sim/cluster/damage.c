@@ -140,7 +140,7 @@ static bool stays_in_gap(const struct walk *w, size_t start, const struct rw_bat
            (has_next ? to + b->last_offset_delta < other.base_offset : to < b->base_offset);
 }
 
-/* docs/operations/data-loss.md names the two wrong headers that nothing can show. */
+/* docs/operations/durability.md names the two wrong headers that nothing can show. */
 static bool can_be_noticed(const struct walk *w, uint64_t at, uint8_t mask)
 {
     struct rw_batch b;

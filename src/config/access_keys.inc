@@ -9,7 +9,7 @@
         "users."},
 {"allow.everyone.if.no.acl.found", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_SECURITY,
  .fallback = "false", BROKER(access.is_open_without_acl),
- .doc = "Gives all users full access to any resource that has no matching ACL."},
+ .doc = "Gives all users full access to any resource that has no ACL for any user."},
 {"rollway.initial.users", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_SECURITY,
  BROKER(access.initial_users),
  .doc = "SCRAM users that a new cluster begins with, as in "

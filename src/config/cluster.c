@@ -172,7 +172,7 @@ static int choose_peer_listener(struct rw_config *c, struct rw_err *ret_err)
     return RW_OK;
 }
 
-/* It outlasts a stall of three seconds: docs/decisions/0270-defaults-bear-a-stall.md */
+/* It outlasts a stall of three seconds: docs/internals/design/failover.md */
 static void choose_session(struct rw_config *c)
 {
     enum { HEARTBEATS = 6, SESSION_MIN_MS = 4500 };

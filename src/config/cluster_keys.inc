@@ -51,7 +51,7 @@
 {"rollway.version.auto.upgrade", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_CLUSTER,
  .fallback = "true", BROKER(auto_upgrade),
  .doc = "Whether the controller raises the feature level rollway.version as soon as all nodes "
-        "support it. After that, no node can be downgraded."},
+        "support it. After that, no node can be downgraded to a release without that level."},
 {"rollway.recovery.wait.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_RECOVERY, .unit = RW_UNIT_MS,
  .fallback = "15000", RANGE(0, INT32_MAX), BROKER(recovery_wait_ms),
  .doc = "If all replicas that may lead a partition are down or have restarted after a crash, the "

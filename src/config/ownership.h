@@ -1,5 +1,5 @@
 /* Whether this cluster may change the objects that its topic ids lead to
- * (docs/decisions/0215-objects-have-one-owner.md). */
+ * (docs/internals/design/tiering.md). */
 #pragma once
 
 #include "base/units.h"

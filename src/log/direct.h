@@ -1,5 +1,5 @@
 /*
- * A replica's append past the page cache (docs/decisions/0167-followers-write-directly.md). Such a
+ * A replica's append past the page cache (docs/internals/design/replication.md). Such a
  * write waits for the disk, so the append has three steps, of which a job does the second:
  *
  *   begin    checks the batches and copies them into aligned memory

@@ -1,7 +1,7 @@
 /*
  * A resume point is a place in a segment below which everything is synced, together with what the
  * writer knew there. An open after a crash scans from it, not from the start of the segment
- * (docs/decisions/0168-resume-points.md).
+ * (docs/internals/design/recovery.md).
  *
  * The writer notes a point at the end of the log. When a sync has passed it, a job stores it.
  */

@@ -1,6 +1,6 @@
 /*
  * The tail of a log: a copy of its newest small batches in memory, so that those who read right
- * behind the writer make no system call (docs/decisions/0166-the-end-of-a-log-in-memory.md).
+ * behind the writer make no system call (docs/internals/design/storage.md).
  *
  * It is only a copy. Every batch is in the segment's file before it is in the tail, so nothing is
  * lost with it, and a log that gets no memory works all the same.

@@ -1,5 +1,5 @@
 /*
- * A cluster that looks after its replicas (docs/decisions/0178-a-broker-balances.md). One broker
+ * A cluster that looks after its replicas (docs/internals/design/placement.md). One broker
  * makes a plan, and hands it to the controller a few moves at a time. A plan has, in this order:
  *
  *   new replicas for those of dead brokers   if the rules name a time after which one is dead

@@ -1,6 +1,6 @@
 /*
  * Links that are broken while the nodes at both ends live
- * (docs/decisions/0140-broken-links.md).
+ * (docs/internals/design/failover.md).
  *
  * Each heartbeat names the brokers that its sender cannot reach. The controller then avoids so many
  * brokers that the others all reach each other: they lead only what no other replica in sync can.

@@ -1,7 +1,7 @@
 /*
  * A broker in maintenance keeps its replicas, and leads only what no other replica in sync can.
  * The mode is a setting of that one broker, so every controller stores it and it outlasts restarts
- * (docs/decisions/0177-maintenance-is-a-setting.md).
+ * (docs/internals/design/placement.md).
  *
  * Our controller goes by it in every election (plan.h). Apache Kafka's does not know it, so there a
  * broker has the replica lists reordered (demotion.h).

@@ -1,7 +1,7 @@
 /*
  * Metadata that has gone back in time: after `cluster quorum recover`, a restore, or with a disk
  * that was put back. Brokers, logs and clients may then know a later history than the controller.
- * docs/decisions/0206-metadata-that-has-gone-back.md has the reasons.
+ * docs/internals/design/metadata.md has the reasons.
  */
 #pragma once
 

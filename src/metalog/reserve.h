@@ -7,7 +7,7 @@
  *     while (rw_reserve_spend(env, dir, rc));
  *
  * The files are the only state, so any thread may call
- * (docs/decisions/0138-room-for-the-metadata.md).
+ * (docs/internals/design/metadata.md).
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /*
  * Whether a leader gives the lead back to a follower that has more
- * (docs/decisions/0208-the-lead-is-handed-back.md). Pure.
+ * (docs/internals/design/replication.md). Pure.
  *
  * An election that could not compare all replicas may have chosen a disk that was rolled back. As
  * long as no record has been written since, nothing is lost by comparing them again:

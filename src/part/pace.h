@@ -22,7 +22,7 @@
 
 #include "part/isr.h"
 
-/* The limit outlasts a stall of three seconds: docs/decisions/0270-defaults-bear-a-stall.md */
+/* The limit outlasts a stall of three seconds: docs/internals/design/failover.md */
 enum { RW_PACE_LOOK_MS = 50, RW_PACE_LATE_MS = 200, RW_PACE_LIMIT_MS = 4000 };
 
 struct rw_pace_look {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One broker is mirrored into another, as docs/operations/standby.md says. Speaks TAP."""
+"""One broker is mirrored into another, as docs/start/migration.md says. Speaks TAP."""
 
 import fcntl
 import json

@@ -165,7 +165,7 @@ refused() {
     run "$RW_BIN" log backup a saved
     echo "$output"
     [ "$status" -eq 8 ]
-    [[ "$output" == *"damage"* ]]
+    [[ "$output" == *"corrupt"* ]]
     run "$RW_BIN" log restore saved back
     [ "$status" -eq 8 ]
     cmp "a/$FIRST.log" "back/$FIRST.log"
@@ -530,7 +530,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
         fails 8 "offsets 1 to 1 were synced and are missing" log verify "$path"
         grep "t-0: INCOMPLETE" said
     done
-    fails 8 "offsets 1 to 1 are missing or damaged" log backup broker/data saved
+    fails 8 "offsets 1 to 1 are missing or corrupt" log backup broker/data saved
     truncate -s "$((size - 1))" "broker/data/t-0/$FIRST.log"
     fails 8 "t-0" log backup broker/data saved
     "$RW_BIN" log restore saved back
@@ -582,7 +582,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     rw_broker_stop TERM
     "$RW_BIN" log verify broker/data
     truncate -s -1 "$log"
-    fails 8 "copied with its damage" log backup broker/data torn
+    fails 8 "copied with its corruption" log backup broker/data torn
     cp "whole/__cluster_metadata-0/$FIRST.log" "$log"
     fails 8 "were synced and are missing" log verify broker/data
     fails 8 "were synced and are missing" log backup broker/data first
@@ -600,8 +600,8 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     seq -f %0900g 5 6 | "$RW_BIN" produce t --batch-size 1000
     rw_broker_stop TERM
     rm broker/data/t-0/00000000000000000001.*
-    fails 8 "from before the damage, offsets 0 to 4, is kept in saved/t-0/" log backup broker/data saved
-    fails 8 "copied with its damage" log backup broker/data saved
+    fails 8 "from before the corruption, offsets 0 to 4, is kept in saved/t-0/" log backup broker/data saved
+    fails 8 "copied with its corruption" log backup broker/data saved
     aside=(saved/t-0/before-damage-*)
     [ ${#aside[@]} -eq 1 ]
     "$RW_BIN" log restore "${aside[0]}" intact
@@ -609,7 +609,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     run -8 "$RW_BIN" log restore saved back
     [ "$("$RW_BIN" -q log export back/t-0 2>/dev/null | sed 's/^0*//' | xargs)" = "1 3 4 5 6" ]
     rm broker/data/t-0/00000000000000000002.* # the gap grows, and is still one
-    fails 8 "from before the damage, offsets 0 to 6" log backup broker/data saved
+    fails 8 "from before the corruption, offsets 0 to 6" log backup broker/data saved
 }
 
 @test "a copy that is set aside without one of its files says so" {
@@ -642,7 +642,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     "$RW_BIN" log truncate b --to 1 --yes
     "$RW_BIN" log verify b
     run -0 "$RW_BIN" log backup b other
-    [[ "$output" == *"b was cut since the last backup"* ]]
+    [[ "$output" == *"b was truncated since the last backup"* ]]
 }
 
 @test "a log may have more files than the soft limit allows" {
@@ -687,7 +687,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     [ "$("$RW_BIN" log export back/t-0)" = one ]
     rw_broker_stop TERM
     rm -r big
-    fails 8 "the link leads nowhere" log backup broker/data other
+    fails 8 "the symbolic link is broken" log backup broker/data other
 }
 
 # linked: the one record of t-0 lies in big, and the broker is stopped.

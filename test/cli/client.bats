@@ -243,7 +243,7 @@ assert [json.loads(line)["value"] for line in sys.stdin] == ["two\nlines", "", "
         [ "$("$R" consume batches -e | cksum)" = "$({ seq 1 20000; seq 1 1000; } | cksum)" ]
         "$R" topic trim batches -o end --yes
     done
-    [[ "$output" == *"max.message.bytes="*" lets the topic take it"* ]]
+    [[ "$output" == *"max.message.bytes="*" raises the topic's limit"* ]]
     seq 1 1000 | "$R" produce batches --acks 0 # nobody answers that they are too large
     [ "$(timeout 20 "$R" consume batches -o start -n 1000 | cksum)" = "$(seq 1 1000 | cksum)" ]
     "$R" topic create keys --compact

@@ -167,7 +167,7 @@ PY
     }
     answer 485454502f312e3120343030 "HTTP server"
     answer 15030300020232 "expects TLS"
-    answer 5353482d322e302d "is no broker"
+    answer 5353482d322e302d "is not a broker"
     answer "" "closed the connection"
 }
 

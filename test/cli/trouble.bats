@@ -49,5 +49,5 @@ teardown() {
     rm -r data/good-0
     run "$RW_BIN" log restore backup/good-0 data/good-0
     [ "$status" -eq 0 ]
-    [[ $output == *"group shipping stands at offset 4"* ]]
+    [[ $output == *"group shipping is at offset 4"* ]]
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/operations/migration.md under load: from Apache Kafka and back."""
+"""docs/start/migration.md under load: from Apache Kafka and back."""
 
 import json
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """An exactly-once Kafka Streams application moves from three brokers of Apache Kafka, as
-docs/operations/standby.md says: moving_streams.py ROLLWAY"""
+docs/start/migration.md says: moving_streams.py ROLLWAY"""
 
 import random
 import types

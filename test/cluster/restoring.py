@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Clusters are lost, and restored as docs/operations/backups.md says."""
+"""Clusters are lost, and restored as docs/operations/restore.md says."""
 
 import json
 import os

@@ -21,7 +21,7 @@ AT_ONCE_S = 10
 FAULTS = []
 
 
-def fault(name, writes="go on", network=False):
+def fault(name, writes="continue", network=False):
     """Registers a generator that makes the fault, yields, and ends it. If the fault lasts, it
     yields what health has to say of it."""
 
@@ -190,7 +190,7 @@ def watch(strikes, writes, network):
     with strikes(c) as problem:
         first = len(writer.sent) + 3
         later = [f"{writer.name}-{first + i}" for i in range(3)]
-        began, patience = time.monotonic(), GIVE_UP_S if writes == "go on" else AT_ONCE_S
+        began, patience = time.monotonic(), GIVE_UP_S if writes == "continue" else AT_ONCE_S
         go_on = holds_within(patience, lambda: all(v in writer.acked for v in later))
         pause = time.monotonic() - began
         if problem and options.brokers == "rollway":
@@ -207,7 +207,7 @@ def watch(strikes, writes, network):
     holds_within(20, has_all)
     note(f"{len(acknowledged)} acknowledged")
     after = f" after {5 * round(pause / 5)} s" if pause > AT_ONCE_S else ""
-    return len(lost), "go on" + after if go_on else "wait"
+    return len(lost), "continue" + after if go_on else "wait"
 
 
 def scenario_of(cells, name, strikes, writes, network):

@@ -1,4 +1,4 @@
-// Dead letters: records with the headers that docs/use/dlq.md lists.
+// Dead letters: records with the headers that docs/use/queues.md lists.
 import { useRef } from "preact/hooks";
 import { Scope } from "../api/access";
 import { call, Failure, failureOf } from "../api/call";

@@ -1,6 +1,6 @@
 /*
  * The one moment at which a backup takes all transactions, although it copies log after log
- * (docs/decisions/0104-backup-at-one-moment.md).
+ * (docs/internals/design/backup.md).
  *
  * 1. Where every log ends is noted, internal ones first. Nothing below is ever left out.
  * 2. The transaction coordinators' logs are read. The moment follows their latest time stamp.

@@ -1,5 +1,5 @@
 /*
- * A leader's side of streamed replication (docs/decisions/0250-replication-is-a-stream.md).
+ * A leader's side of streamed replication (docs/internals/design/replication.md).
  *
  * A follower leaves a `window` of requests in its session. They are answered in turn, and each
  * answer continues the one before it. So the offset from which a partition is sent vouches for

@@ -1,7 +1,7 @@
 /*
  * Who gets in without a login. It is decided once for the node: when one of its ports asks for a
  * login, HTTP, gRPC and syslog do too, unless a setting lets anonymous callers in
- * (docs/decisions/0142-one-decision-on-logins.md).
+ * (docs/internals/design/security.md).
  */
 #pragma once
 

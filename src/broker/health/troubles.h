@@ -1,7 +1,7 @@
 /*
  * What is wrong with this node right now. The room that notices a trouble says when it begins and
  * ends; the line in the log, the gauge and its alert, `rollway cluster health` and the console all
- * follow from that (docs/decisions/0135-troubles.md).
+ * follow from that (docs/internals/design/monitoring.md).
  *
  *   rw_trouble_begin(b, RW_TROUBLE_LEADER_UNREACHABLE, "broker 2", "%s", rw_code_text(code));
  *   rw_trouble_end(b, RW_TROUBLE_LEADER_UNREACHABLE, "broker 2");

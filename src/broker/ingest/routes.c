@@ -2,7 +2,7 @@
  * Ingestion over HTTP and gRPC. The routes of Loki, OTLP and Elasticsearch answer as their
  * protocols say. Those for lines have no protocol, and use the statuses on which shippers agree:
  * all repeat a request after 503, and none after 422. They differ on 429 and 400
- * (docs/logs/shippers.md).
+ * (docs/logs/ingestion.md).
  */
 #include <inttypes.h>
 #include "base/assert.h"

@@ -1,6 +1,6 @@
 /*
  * What the other brokers' clocks say, so that a wrong one here deletes nothing
- * (docs/decisions/0136-clocks.md). One thread tells; any may ask.
+ * (docs/internals/design/storage.md). One thread tells; any may ask.
  *
  *   this clock   the others'    agreed   passed
  *   10:00        10:00  03:00   10:00    10:00    one other is enough

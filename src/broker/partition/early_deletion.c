@@ -1,5 +1,5 @@
 /*
- * See early_deletion.h and docs/decisions/0139-early-deletion.md. A round is one message. It visits
+ * See early_deletion.h and docs/internals/design/storage.md. A round is one message. It visits
  * every shard to list the segments that may go, and then the shard of each segment in the order of
  * their age, until enough is deleted. The list is only a plan: each segment is judged again.
  *

@@ -1,6 +1,6 @@
 /*
  * One sync for the small appends of many partitions, on all shards
- * (docs/decisions/0165-one-journal-that-never-stops.md).
+ * (docs/internals/design/storage.md).
  *
  * A round copies new batches into a file and syncs only that. There are two files, which take
  * turns. What a file gets in one turn is a generation, and a partition that has entries in it is a

@@ -1,6 +1,6 @@
 /*
  * Brings a partition back whose log the disk has failed
- * (docs/decisions/0207-failed-logs-are-opened-again.md). It stays offline during these steps, and
+ * (docs/internals/design/recovery.md). It stays offline during these steps, and
  * one that fails is repeated after a pause:
  *
  *   1. What the log has not synced is written again. When that works, the log is closed as a crash

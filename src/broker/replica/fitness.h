@@ -1,6 +1,6 @@
 /*
  * Whether this broker's replicas do their work, and what they do if not
- * (docs/decisions/0133-sick-nodes-step-back.md).
+ * (docs/internals/design/failover.md).
  */
 #pragma once
 

@@ -7,7 +7,7 @@
  * A request with a producer is a round of its own, so that its batches are the same at any attempt
  * and any broker. Its sequence travels as the producer epoch: the log accepts a higher one, knows
  * the same one for a duplicate, and refuses a lower one, whichever partitions the requests in
- * between went to. See docs/decisions/0101-retries-without-duplicates.md.
+ * between went to. See docs/internals/design/grpc.md.
  */
 #include <inttypes.h>
 #include "base/mem.h"
