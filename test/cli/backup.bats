@@ -392,12 +392,12 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     "$RW_BIN" log backup broker/data saved
     [ "$(find saved -name '*.checkpoint.*' | wc -l)" -eq 1 ]
     truncate -s -75 broker/data/$meta/*.checkpoint # its footer, a whole batch
-    fails 8 damage log backup broker/data cut
+    fails 8 corrupt log backup broker/data cut
     fails 8 "snapshot (*.checkpoint) is missing or corrupt" log verify broker/data
     cp saved/$meta/*.checkpoint.* broker/data/$meta/*.checkpoint
     "$RW_BIN" log verify broker/data
     flip broker/data/$meta/*.checkpoint 70
-    fails 8 damage log backup broker/data damaged
+    fails 8 corrupt log backup broker/data damaged
     rm broker/data/$meta/*.checkpoint
     fails 8 "snapshot (*.checkpoint) is missing" log backup broker/data saved
 
