@@ -7,7 +7,7 @@ import re
 import checks
 import runbook
 from commands import CONFLICT, NOT_FOUND, PARTLY
-from ledger import CLUSTER, Span
+from ledger import CLUSTER, NEVER, Span
 from rows import Row
 
 WEIGHT = 3
@@ -114,5 +114,9 @@ def take_over(w):
         named = re.search(r"has another topic (\w+)\s", done.err)
         assert named and w.topics[named[1]].absences + w.disasters[:-1], done.outcome()
         w.topics[named[1]].absences.append(w.disasters[-1])
-        runbook.delete(w, Row.NAMED, named[1])
+        if "hint: --replace" in done.err:
+            with runbook.destroying(w, Row.NAMED, named[1], -NEVER):
+                w.insist("cold", "restore", named[1], "--replace")
+        else:
+            runbook.delete(w, Row.NAMED, named[1])
         take_over(w)
