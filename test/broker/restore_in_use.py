@@ -146,7 +146,7 @@ def _():
     b.ask("Metadata", 9, topics=[{"name": "t"}, {"name": "u"}], allow_auto_topic_creation=True)
     until(lambda: "u" in b.topics(), "topics are not created automatically")
     assert "t" not in b.topics()
-    restore(b, "t", "--replace")
+    assert "only its saved settings" in restore(b, "t", "--replace")
     check_restored(b)
     same([], copies(b))
 

@@ -269,7 +269,9 @@ void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c)
         const bool may_be_hidden = rw_name_partition(log->name, topic, &partition) &&
                                    rw_generation_may_miss(&c->now.manifest, rw_str(topic));
         rw_admin_tell(c->admin, "%s %s; generation %s is the last that has it", log->name,
-                      may_be_hidden ? "is hidden from this user, or gone" : "was deleted",
+                      kept            ? "was deleted, and a new topic has its name"
+                      : may_be_hidden ? "is hidden from this user, or gone"
+                                      : "was deleted",
                       c->before.name.id);
     }
 }

@@ -38,6 +38,11 @@ static struct rw_uuid original_of(const struct rw_present_topic *copy)
     return id;
 }
 
+static bool is_unfinished(const struct rw_present_topic *copy)
+{
+    return rw_known_are_restoring(copy->settings) && !rw_uuid_is_zero(original_of(copy));
+}
+
 int rw_restore_has_copy_of(struct rw_restore *r, const char *topic, struct rw_uuid id)
 {
     for (int number = 1; number <= RW_RECREATED_COPIES_MAX; number++) {
@@ -189,10 +194,20 @@ static int mark_namesake(struct rw_restore *r, const struct rw_present_topic *t,
  * settings, so the limit that is read afterwards is final. */
 static int close_namesake(struct rw_restore *r, const struct rw_present_topic *t)
 {
-    struct rw_present_topic frozen;
+    char buffer[RW_RECREATED_ORIGIN_SIZE];
+    const struct rw_str origin = rw_recreated_origin(t->id, buffer);
+    struct rw_retry retry = rw_retry(rw_restore_cluster(r), RW_FOR_AN_ELECTION);
+    struct rw_present_topic now;
     int rc = mark_namesake(r, t, false);
-    rc = rc ? rc : rw_restore_describe_topic(r, t->name, &frozen);
-    return rc ? rc : mark_namesake(r, frozen.exists ? &frozen : t, true);
+    while (!rc && !(rc = rw_restore_describe_topic(r, t->name, &now))) {
+        if (rw_str_eq(rw_known_own(now.settings, RW_RESTORE_ORIGIN_KEY), origin) &&
+            rw_known_own(now.settings, RW_RESTORE_PENDING_KEY).n > 0)
+            return mark_namesake(r, &now, true);
+        if (!rw_retry_again(&retry)) /* the broker that responds may lag behind the controller */
+            rc = rw_admin_refuse(r->caller->admin, RW_E_EXISTS, "run the command again",
+                                 "%s was changed while it was being closed", t->name);
+    }
+    return rc;
 }
 
 /* ---- 3. deleting it ---- */
@@ -318,6 +333,22 @@ static int remove_namesake(struct rw_restore *r, struct rw_action *creation,
     return rc;
 }
 
+/* An earlier run ended between the deletion and the creation, with the settings in its memory. */
+static int warn_of_lost_settings(struct rw_restore *r, const char *topic)
+{
+    int rc = RW_OK;
+    for (int number = 1; !rc && number <= RW_RECREATED_COPIES_MAX; number++) {
+        struct rw_present_topic copy;
+        rc = describe_copy(r, topic, number, &copy);
+        if (!rc && is_unfinished(&copy))
+            rw_admin_tell(r->caller->admin,
+                          "%s gets only its saved settings, because the recreated topic was "
+                          "already deleted; apply any later changes again",
+                          topic);
+    }
+    return rc;
+}
+
 /* A client may create the topic after the plan was made, or explicitly between steps. */
 int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *creation)
 {
@@ -345,7 +376,7 @@ int rw_restore_create_in_place(struct rw_restore *r, const struct rw_action *cre
             return rc;
     }
     if (rc || !namesake.exists)
-        return rc;
+        return rc ? rc : warn_of_lost_settings(r, t->is->name);
     await_deletion(r->caller->admin, &namesake, &r->arena);
     rc = refresh(r, t->is->name);
     return rc ? rc : rw_restore_release_copies(r, t->is->name);
@@ -390,8 +421,7 @@ int rw_restore_release_copies(struct rw_restore *r, const char *topic)
     for (int number = 1; !rc && number <= RW_RECREATED_COPIES_MAX; number++) {
         struct rw_present_topic copy;
         rc = describe_copy(r, topic, number, &copy);
-        if (!rc && rw_known_are_restoring(copy.settings) && !rw_uuid_is_zero(original_of(&copy)) &&
-            !(there && rw_uuid_eq(there->id, original_of(&copy))))
+        if (!rc && is_unfinished(&copy) && !(there && rw_uuid_eq(there->id, original_of(&copy))))
             rc = release_copy(r, topic, &copy);
     }
     return rc;

@@ -55,7 +55,8 @@ static void reject_frozen_topics(struct altering *a)
 {
     const struct rw_api_failure frozen = {
         RW_KERR_UNKNOWN_TOPIC_OR_PARTITION,
-        RW_STR_LIT("The topic is being replaced: retry when restore --replace has finished")};
+        RW_STR_LIT("The topic is being replaced: retry when restore --replace has finished, "
+                   "or abandon it by deleting rollway.restore.pending")};
     for (int32_t i = 0; i < a->asked.n_resources; i++) {
         if (rw_closed_topic_is_frozen(rw_api_meta(a->req), &a->asked.resources[i])) {
             set_error(&a->out.responses[i], frozen);

@@ -43,7 +43,7 @@ static int refuse(struct rw_cli *cli, int refusal, const char *id)
         [RW_PRUNE_IN_FUTURE] =
             {"", "is dated in the future",
              "set the clock, or remove such generations with rollway backup prune --forget"},
-        [RW_PRUNE_NO_SUCCESSOR] = {"the generation that would replace ", "is corrupt",
+        [RW_PRUNE_NO_SUCCESSOR] = {"every generation that would remain after ", "is corrupt",
                                    "a backup with --verify fetches it again"},
     };
     if (refusal == RW_PRUNE_NONE_LEFT)
