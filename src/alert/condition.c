@@ -105,12 +105,12 @@ static const char *own_problem(const struct rw_query *q, struct rw_str expr, int
     if (!slides || q->from_ms >= rw_min(q->to_ms, at_ms))
         return "the query needs a window that all lines must be in, such as _time:5m";
     if (q->step_ms)
-        return "a rule counts in one window: leave _time out behind \"by\"";
+        return "a rule counts in one window: remove _time from the \"by\" clause";
     if (q->kind == RW_QUERY_ROWS && !only_filters(q))
         return "a rule counts lines: leave out sort, limit, fields and context";
     if (q->n_by > 0 && q->having && passes_only_zero(q, q->having))
-        return "it can never fire, since a group without lines does not exist: leave out \"by\", "
-               "and name in the filter what must not be silent";
+        return "it can never fire, because groups without lines are not counted: remove \"by\", "
+               "and filter for the source that must keep logging";
     return NULL;
 }
 

@@ -43,7 +43,7 @@ static bool next_event(struct reader *r)
     if (!p->problem)
         rw_err_set(&r->err, RW_E_NOMEM, "out of memory");
     else if (p->error == YAML_READER_ERROR)
-        rw_err_set(&r->err, RW_E_INVAL, "this is no YAML: %s, at byte %zu", p->problem,
+        rw_err_set(&r->err, RW_E_INVAL, "invalid YAML: %s, at byte %zu", p->problem,
                    p->problem_offset);
     else
         rw_err_set(&r->err, RW_E_INVAL,
@@ -103,9 +103,9 @@ static void read_map(struct reader *r, struct rw_yaml *map, int depth)
         if (!value)
             return;
         if (key->kind != RW_YAML_TEXT)
-            refuse(r, key->line, "a key is no text: put a query or template in 'quotes'");
+            refuse(r, key->line, "a key is not a string: put a query or template in 'quotes'");
         else if (rw_yaml_get(map, key->text))
-            rw_err_set(&r->err, RW_E_INVAL, "line %d: %.100s is there twice", key->line,
+            rw_err_set(&r->err, RW_E_INVAL, "line %d: %.100s is a duplicate key", key->line,
                        key->text.p);
         else if (rw_str_is(key->text, "<<"))
             merged = value;
@@ -133,7 +133,7 @@ static void read_text(struct reader *r, struct rw_yaml *node)
         return;
     char *copy = allocate(r, bytes.n + 1);
     if (memchr(bytes.p, 0, bytes.n))
-        refuse(r, node->line, "a text has a NUL");
+        refuse(r, node->line, "a string contains a NUL byte");
     node->kind = RW_YAML_TEXT;
     if (copy)
         node->text = (struct rw_str){memcpy(copy, bytes.p, bytes.n), (int32_t)bytes.n};

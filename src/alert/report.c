@@ -273,7 +273,7 @@ int rw_book_report(const struct rw_book *b, const struct rw_book_reader *reader,
     int status = 200;
     rw_arena_init(&arena, 0);
     if (type.n >= 0 && !rw_str_is(type, "alert") && !rw_str_is(type, "record")) {
-        rw_buf_add_str(out, "type is alert or record");
+        rw_buf_add_str(out, "type must be alert or record");
         status = 400;
     } else if (reader->request->action == RW_BOOK_LIST) {
         status = list_groups(b, reader, &arena, out);

@@ -33,8 +33,8 @@ bool rw_book_has_room(const struct rw_book *b, const struct rw_principal *who,
         fits(b->bytes, own.bytes, more.bytes, RW_BOOK_BYTES_MAX))
         return true;
     rw_err_set(ret_err, RW_E_LIMIT,
-               "a cluster has at most %d rules, of %d MiB together, and as much again for authors "
-               "who stay within a tenth of that: delete some",
+               "a cluster has at most %d rules, of %d MiB in total, plus an equal reserve for "
+               "users who own at most a tenth of these limits: delete some rules",
                RW_RULES_MAX, RW_BOOK_BYTES_MAX >> 20);
     return false;
 }

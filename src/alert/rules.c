@@ -52,7 +52,7 @@ static void check_keys(struct reader *r, const struct rw_yaml *map, const char *
                        const char *known)
 {
     if (map->kind != RW_YAML_MAP && !r->err.code)
-        rw_err_set(&r->err, RW_E_INVAL, "line %d: %s is a mapping with the keys %s", map->line,
+        rw_err_set(&r->err, RW_E_INVAL, "line %d: %s must be a mapping with the keys %s", map->line,
                    what, known);
     for (const struct rw_yaml_item *item = map->first; item && !r->err.code; item = item->next) {
         bool is_known = false;
@@ -67,7 +67,7 @@ static void check_keys(struct reader *r, const struct rw_yaml *map, const char *
 static struct rw_str text_of(struct reader *r, const struct rw_yaml *node, const char *key)
 {
     if (node->kind != RW_YAML_TEXT && node->kind != RW_YAML_NULL)
-        refuse(r, node->line, key, "is no text: put it in 'quotes'");
+        refuse(r, node->line, key, "must be a string: put it in 'quotes'");
     r->bytes += (size_t)node->text.n + PAIR_BYTES;
     if (r->bytes > RW_RULES_FILE_BYTES_MAX)
         refuse(r, node->line, "the file", "has more than 1 MiB of rules");
@@ -105,7 +105,7 @@ static int64_t read_duration(struct reader *r, const struct rw_yaml *map, const 
         return 0;
     if (rw_typed_span(text, RW_SPAN_NEEDS_UNIT, &ms) > RW_TYPED_DOUBTFUL || ms < 0 ||
         ms > DURATION_MS_MAX)
-        refuse_field(r, map, key, "is a duration such as 30s, 5m or 1h30m, up to 366d");
+        refuse_field(r, map, key, "must be a duration such as 30s, 5m or 1h30m, up to 366d");
     return ms;
 }
 
@@ -124,11 +124,11 @@ static struct rw_pairs read_pairs(struct reader *r, const struct rw_yaml *map, c
     if (!node || node->kind == RW_YAML_NULL)
         return (struct rw_pairs){0};
     if (node->kind != RW_YAML_MAP)
-        refuse(r, node->line, key, "is a mapping of names to texts");
+        refuse(r, node->line, key, "must be a mapping of names to strings");
     struct rw_pairs pairs = {allocate(r, node->n, sizeof(*pairs.at)), 0};
     for (const struct rw_yaml_item *item = node->first; item && pairs.at; item = item->next) {
         if (!is_label_name(item->key))
-            refuse(r, item->line, item->key.p, "is no name: use letters, digits and _");
+            refuse(r, item->line, item->key.p, "is not a valid name: use letters, digits and _");
         r->bytes += (size_t)item->key.n;
         pairs.at[pairs.n++] = (struct rw_pair){item->key, text_of(r, item->value, item->key.p)};
     }
@@ -141,7 +141,7 @@ static const struct rw_yaml *read_list(struct reader *r, const struct rw_yaml *m
     static const struct rw_yaml none = {.kind = RW_YAML_LIST};
     const struct rw_yaml *node = rw_yaml_get(map, rw_str(key));
     if (node && node->kind != RW_YAML_NULL && node->kind != RW_YAML_LIST)
-        refuse(r, node->line, key, "is a list: begin each entry with a dash");
+        refuse(r, node->line, key, "must be a list: begin each entry with a dash");
     return node && node->kind == RW_YAML_LIST ? node : &none;
 }
 
@@ -157,7 +157,7 @@ static void read_rule(struct reader *r, const struct rw_yaml *map, struct rw_rul
     rule->line = map->line;
     rule->is_recording = read_text(r, map, "record").n > 0;
     if (rule->is_recording && read_text(r, map, "alert").n > 0)
-        refuse(r, map->line, "a rule", "has either alert or record");
+        refuse(r, map->line, "a rule", "must have either alert or record");
     rule->name = read_name(r, map, rule->is_recording ? "record" : "alert");
     rule->expr = read_text(r, map, "expr");
     if (rule->expr.n == 0)
@@ -185,7 +185,7 @@ static void read_group(struct reader *r, const struct rw_yaml *map, struct rw_st
     g->offset_ms = read_duration(r, map, "query_offset");
     const struct rw_str limit = read_text(r, map, "limit");
     if (limit.n > 0 && (!rw_units_parse_int(limit, &g->limit) || g->limit < 0))
-        refuse_field(r, map, "limit", "is a number of alerts");
+        refuse_field(r, map, "limit", "must be a number of alerts");
     g->labels = read_pairs(r, map, "labels");
     const struct rw_yaml *rules = read_list(r, map, "rules");
     g->rules = allocate(r, rules->n, sizeof(*g->rules));

@@ -172,8 +172,8 @@ static int check_tier_limits(const char *unit, int64_t total, int64_t local, int
                           unit, unit);
     if (is_copy_disabled && local != total)
         return rw_err_set(ret_err, RW_E_INVAL,
-                          "With remote.log.copy.disable no further segment leaves the disk early: "
-                          "set local.retention.%s to -2, or to the value of retention.%s",
+                          "With remote.log.copy.disable no more segments are moved to tiered "
+                          "storage: set local.retention.%s to -2, or to the value of retention.%s",
                           unit, unit);
     if (local >= 0 && lag > local)
         return rw_err_set(ret_err, RW_E_INVAL,

@@ -69,7 +69,7 @@ static void judge_controller(struct rw_judging *j)
     j->health.controller = !why;
     if (why)
         rw_health_add(j, RW_HEALTH_PROBLEM, "no_controller", RW_HEALTH_NO_NODE,
-                      "no controller answers, so no leader can be elected: %s", why);
+                      "no controller responds, so no leader can be elected: %s", why);
     else if (rw_health_quorum(m))
         judge_voters(j, m->topics->partitions);
 }
@@ -93,8 +93,8 @@ static void add_notes(struct rw_judging *j)
                           f->brokers[i].id, count_led(f, f->brokers[i].id));
     if (f->level < f->possible_level)
         rw_health_add(j, RW_HEALTH_NOTE, "version_not_raised", RW_HEALTH_NO_NODE,
-                      "%s is %d and could be %d: it is raised when all brokers and controllers "
-                      "run a Rollway that has it, unless rollway.version.auto.upgrade is false",
+                      "%s is %d and could be %d: it is raised when all brokers and controllers run "
+                      "a release that supports it, unless rollway.version.auto.upgrade is false",
                       RW_OWN_FEATURE, f->level, f->possible_level);
     if (f->moving > 0)
         rw_health_add(j, RW_HEALTH_NOTE, "moving", RW_HEALTH_NO_NODE, "%d %s being moved",

@@ -41,7 +41,7 @@ static void warn_of_open_ports(struct rw_judging *j, const char *role, int32_t n
                                struct rw_str ports)
 {
     rw_health_add(j, RW_HEALTH_WARNING, RW_CAUSE_OPEN_PORTS, node,
-                  "%s %d accepts any client on %.*s, without a login", role, node, ports.n,
+                  "%s %d accepts any client on %.*s, without authentication", role, node, ports.n,
                   ports.p);
 }
 

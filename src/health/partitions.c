@@ -19,10 +19,10 @@ static void judge_if_behind(struct rw_judging *j, int32_t broker)
                 rw_health_count(&behind, t, k);
     }
     if (behind.n > 0 && j->health.is_denied)
-        rw_health_add(
-            j, RW_HEALTH_WARNING, "not_permitted", broker,
-            "broker %d is not in sync in %s; you may not see whether a reassignment is the reason",
-            broker, rw_health_name(j, &behind));
+        rw_health_add(j, RW_HEALTH_WARNING, "not_permitted", broker,
+                      "broker %d is not in sync in %s; you lack permission to see whether a "
+                      "reassignment is the reason",
+                      broker, rw_health_name(j, &behind));
     else if (behind.n > 0)
         rw_health_add(j, RW_HEALTH_PROBLEM, "broker_behind", broker,
                       "broker %d is behind: it is not in sync in %s", broker,

@@ -89,7 +89,7 @@ static int fail_for_object(const struct rw_search_source *source, const struct r
     char name[RW_COLD_NAME_SIZE];
     rw_cold_name_format(&o->name, name);
     rw_err_set(&source->fetched->err, RW_E_IO,
-               "cannot search %.*s-%" PRId32 " in cold storage: %s (%s)", source->topic.n,
+               "cannot search %.*s-%" PRId32 " in tiered storage: %s (%s)", source->topic.n,
                source->topic.p, source->partition, why, name);
     return RW_E_AGAIN;
 }
@@ -101,7 +101,7 @@ static int fail_to_read(const struct rw_search_source *source, const struct rw_c
                ? code
                : fail_for_object(source, o,
                                  code == RW_E_UNSUPPORTED ? "a later version wrote the object"
-                                                          : "the store sent damaged bytes");
+                                                          : "the object store sent corrupt data");
 }
 
 /* RW_OK: its bytes are there. r may be NULL, for lack of memory. */
@@ -128,13 +128,13 @@ int rw_fetched_row(const struct rw_search_source *source, int64_t offset,
     else if (offset >= f->view->local_start)
         f->is_waiting = true;
     else
-        rw_err_set(
-            &f->err, RW_E_IO,
-            "cannot search %.*s-%" PRId32 ": the offsets from %" PRId64 " to below %" PRId64
-            " have left the disk, and this broker knows no object in cold storage that has them",
-            source->topic.n, source->topic.p, source->partition,
-            next > 0 ? rows->at[next - 1].to : f->view->start,
-            next < rw_cold_rows_count(rows) ? rows->at[next].from : f->view->local_start);
+        rw_err_set(&f->err, RW_E_IO,
+                   "cannot search %.*s-%" PRId32 ": the offsets from %" PRId64 " to below %" PRId64
+                   " are no longer on local disk, and this broker knows of no object in tiered "
+                   "storage that contains them",
+                   source->topic.n, source->topic.p, source->partition,
+                   next > 0 ? rows->at[next - 1].to : f->view->start,
+                   next < rw_cold_rows_count(rows) ? rows->at[next].from : f->view->local_start);
     return row ? RW_OK : RW_E_AGAIN;
 }
 

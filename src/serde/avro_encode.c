@@ -73,9 +73,10 @@ static int encode_integer(struct encoder *e, const struct rw_avro_type *t, const
                                            [RW_TIME_OF_DAY] = "12:00:00"};
     int64_t n = 0;
     if (v->kind == RW_JSON_STRING && !read_time(t, v->text, &n))
-        return rw_place_wrong(place, e->err,
-                              "a time like %s was expected, with at most %d digits behind a point",
-                              examples[t->shape], t->digits);
+        return rw_place_wrong(
+            place, e->err,
+            "a time like %s was expected, with at most %d digits after the decimal point",
+            examples[t->shape], t->digits);
     if ((v->kind == RW_JSON_NUMBER && !rw_number_to_int(v->text, &n)) ||
         (t->kind == RW_AVRO_INT && n != (int32_t)n))
         return rw_place_wrong(place, e->err, "a whole number of %d bits was expected",
@@ -115,7 +116,7 @@ static int encode_decimal(struct encoder *e, const struct rw_avro_type *t, const
     if (n == 0 || (t->size && n > t->size))
         return rw_place_wrong(
             place, e->err,
-            "a number was expected with at most %d digits before the point and %d behind it",
+            "a number was expected with at most %d digits before the point and %d after it",
             t->precision - t->digits, t->digits);
     if (t->size)
         n = t->size;
@@ -391,12 +392,12 @@ static int encode_value(struct encoder *e, const struct rw_avro_type *t, const s
     e->steps_left -= 1 + v->text.n / 64;
     if (e->steps_left < 0 || e->depth + is_level > RW_SCHEMA_DEPTH_MAX || e->out->n > e->out_max) {
         rw_place_wrong(place, e->err,
-                       "with its unions and defaults, the value is too large or too intricate");
+                       "with its unions and defaults, the value is too large or too complex");
         return E_FINAL;
     }
     if (t->kind != RW_AVRO_UNION && !takes_kind(e, t, v->kind))
-        return rw_place_wrong(place, e->err, "%s is no value of the type %s", rw_tree_kind_text(v),
-                              rw_avro_kind_names[t->kind]);
+        return rw_place_wrong(place, e->err, "%s is not a value of the type %s",
+                              rw_tree_kind_text(v), rw_avro_kind_names[t->kind]);
     e->depth += is_level;
     const int rc = encode_by_kind(e, t, v, place);
     e->depth -= is_level;

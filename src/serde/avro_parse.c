@@ -426,8 +426,8 @@ static int resolve_use(struct parser *p, const struct use *use)
         return rc;
     if (kind_named(use->name) >= 0)
         return rw_err_set(p->err, RW_E_INVAL,
-                          "\"%.*s\" alone is no type; write {\"type\": \"%.*s\", ...}", use->name.n,
-                          use->name.p, use->name.n, use->name.p);
+                          "\"%.*s\" alone is not a type; write {\"type\": \"%.*s\", ...}",
+                          use->name.n, use->name.p, use->name.n, use->name.p);
     return rw_err_set(p->err, RW_E_INVAL,
                       "the type %.*s%s%.*s is defined neither in the schema nor in its references",
                       RW_AVRO_NAME(name));

@@ -136,5 +136,5 @@ int rw_comparison_end(struct rw_comparison *c, struct rw_err *ret_err)
         return RW_OK;
     return rw_err_set(ret_err, c->code, "%s",
                       c->code == RW_E_NOMEM ? "out of memory"
-                                            : "the schemas are too intricate to be compared");
+                                            : "the schemas are too complex to be compared");
 }

@@ -558,9 +558,10 @@ static int follow_ref(struct parser *p, struct ref ref)
     if (rc == RW_E_NOT_FOUND)
         rc = find_meta_schema(p, resource, &at);
     if (rc == RW_E_NOT_FOUND)
-        return rw_err_set(p->err, RW_E_INVAL,
-                          "a $ref names no reference of the schema, and nothing is fetched: %.*s",
-                          ref.text.n, ref.text.p);
+        return rw_err_set(
+            p->err, RW_E_INVAL,
+            "a $ref is not among the schema's references, and URLs are not fetched: %.*s",
+            ref.text.n, ref.text.p);
     if (rc || (rc = follow_fragment(fragment, &at)))
         return rw_err_set(p->err, rc == RW_E_NOMEM ? rc : RW_E_INVAL,
                           "there is nothing at the $ref %.*s", ref.text.n, ref.text.p);

@@ -205,8 +205,8 @@ int rw_json_pattern_add(struct rw_json_patterns *patterns, struct rw_arena *aren
         error != PCRE2_ERROR_LOOKBEHIND_NOT_FIXED_LENGTH) {
         pcre2_get_error_message(error, why, sizeof(why));
         return rw_err_set(ret_err, error == PCRE2_ERROR_HEAP_FAILED ? RW_E_NOMEM : RW_E_INVAL,
-                          "a pattern is no regular expression (%s): %.*s", (char *)why, text.n,
-                          text.p);
+                          "a pattern is not a valid regular expression (%s): %.*s", (char *)why,
+                          text.n, text.p);
     }
     *pattern = (struct rw_json_pattern){text, code, patterns->last};
     patterns->last = pattern;

@@ -45,7 +45,7 @@ static const struct rw_json_writer *writer_alone(const struct meeting *m,
 static bool is_stricter(const struct meeting *m, const char *keyword)
 {
     return rw_comparison_fault(
-        &m->j->c, m->place, "the reader's \"%s\" refuses values that the writer allows", keyword);
+        &m->j->c, m->place, "the reader's \"%s\" rejects values that the writer allows", keyword);
 }
 
 /* ---- numbers, strings and counts ---- */
@@ -266,8 +266,9 @@ static bool dependency_reads(const struct meeting *m, const struct rw_json_rule 
                                    rw_rule_named(m->w->parts[i], (enum rw_rule_many)k, name));
     return rw_json_writer_in(m->j, m->w, (struct rw_json_slot){.name = name})->types == 0 ||
            rule_would_read(m, r, w) ||
-           rw_comparison_fault(&m->j->c, &(struct rw_place){m->place, name, 0},
-                               "the reader lets more depend on this property than the writer does");
+           rw_comparison_fault(
+               &m->j->c, &(struct rw_place){m->place, name, 0},
+               "the reader has stricter dependencies for this property than the writer");
 }
 
 static bool objects_read(const struct meeting *m)

@@ -178,11 +178,11 @@ def _():
         refused(400, words, b.call(RULES + "/n", group("g", {"alert": "A", "expr": expr})))
     head = "groups:\n- name: g\n  rules:\n  - alert: A\n    expr: vector(1)\n"
     for tail, words in {
-        "    for: 5\n": "line 6: for is a duration",
+        "    for: 5\n": "line 6: for must be a duration",
         "    lables: {}\n": "line 6: a rule has no key",
-        "    expr: vector(2)\n": "line 6: expr is there twice",
-        "    labels: {a.b: c}\n": "line 6: a.b is no name",
-        "    labels:\n      a: {{ $value }}\n": "line 7: a key is no text",
+        "    expr: vector(2)\n": "line 6: expr is a duplicate key",
+        "    labels: {a.b: c}\n": "line 6: a.b is not a valid name",
+        "    labels:\n      a: {{ $value }}\n": "line 7: a key is not a string",
         "    annotations: {a: '{{ $lables.x }}'}\n": "line 4: rule A: the template of a",
         "\tfor: 5m\n": "line 6",
         "- name: g\n": "g is the name of two groups",

@@ -281,7 +281,7 @@ def _():
     as_lines("sql", ["user=bob app=web", "app=db"])
     for query, n, advice in (("user IS NULL", 1, "user:*"), ("NOT (user is null)", 2, "user:*"),
                              ("db OR user is not null|count", 1, "user:*"),
-                             ("db OR SELECT a FROM logs", 1, "SQL is not read")):
+                             ("db OR SELECT a FROM logs", 1, "SQL is not supported")):
         with b.open("/api/v1/search", query=query, topic="sql") as response:
             end = json.loads(response.read().splitlines()[-1])
             same(n, end["matches"], query)

@@ -66,7 +66,7 @@ def _():
 def _():
     bucket = Bucket()
     b = gone_cold(bucket)
-    for fault, words in (refusal(403, "AccessDenied"), "AccessDenied"), ("flip", "damaged bytes"):
+    for fault, words in (refusal(403, "AccessDenied"), "AccessDenied"), ("flip", "corrupt data"):
         with bucket.spoiled(fault):
             try:
                 raise AssertionError(f"it counts {count(b, '~don.', no_cache=1)}")

@@ -328,7 +328,7 @@ static int remove_namesake(struct rw_restore *r, struct rw_action *creation,
     rc = rc ? rc : delete_topic(r, namesake);
     if (rc)
         rw_admin_tell(
-            a, "%s keeps its records, but may take no writes until the same command has finished",
+            a, "%s keeps its records, but may reject writes until the same command has finished",
             namesake->name);
     return rc;
 }

@@ -35,7 +35,7 @@ static bool take_number(struct rw_template_call *c, double *ret_value)
     if (rw_text_is_one_of(c->args[0], as_they_are))
         rw_logql_put_text(&c->out, c->args[0]);
     else
-        c->pipeline->failure = "a humanize function has got no number";
+        c->pipeline->failure = "a humanize function needs a number";
     return false;
 }
 

@@ -507,7 +507,7 @@ struct rw_str rw_template_interpret(struct rw_logql_pipeline *p, struct rw_str s
                             .variables = {{.value = labels}},
                             .n_variables = 1};
     if (perform_actions(&t) != END_OF_TEXT)
-        give_up(&t, "{{end}} or {{else}} has no beginning");
+        give_up(&t, "{{end}} or {{else}} has no matching opening action");
     return keep_text(&t, &t.out);
 }
 

@@ -173,7 +173,7 @@ static bool read_in_zone(struct rw_template_call *c, const char *layout, const s
     ret->offset_s = 0;
     if (parse_unix_time(c->args[c->n - 1], &ret->ns))
         return true;
-    rw_template_fail(c, "a time does not fit its layout");
+    rw_template_fail(c, "a time does not match its layout");
     return false;
 }
 

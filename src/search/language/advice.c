@@ -16,7 +16,7 @@ struct sign {
 };
 
 #define CLOUDWATCH                                                                                 \
-    "CloudWatch's language is not read: write status:500 (error OR warn) | fields _time, _msg"
+    "CloudWatch syntax is not supported: write status:500 (error OR warn) | fields _time, _msg"
 #define STREAMS "for streams, write {app=\"web\"} or app:in(web, api)"
 #define FUZZY   "there is no fuzzy search: write time* or ~\"time.?out\"; put text in quotes"
 
@@ -33,7 +33,7 @@ static const struct sign other_languages[] = {
 /* Matches do not show that these were read as they were meant, least of all behind OR or NOT. */
 static const struct sign ambiguous[] = {
     {{"*[ (]select * from *"},
-     .advice = "SQL is not read: write status:>=500 topic:web | count by host"},
+     .advice = "SQL is not supported: write status:>=500 topic:web | count by host"},
     {{"* is null[ )|;]*", "* is not null[ )|;]*", "*[ (!-]exists(*", "*[ (!-]isnull(*",
       "*[ (!-]isnotnull(*", "*[ (!-]isempty(*", "*[ (!-]isnotempty(*"},
      .advice = "write user:* for a field that has a value, and user:\"\" for one that has none; "
@@ -53,22 +53,23 @@ static const struct sign doubted[] = {
     {{"*" WORD " between [0-9(]*", "*[0-9]..[0-9]*", "*[:=][1-5]xx *"},
      .advice = "for a range, write status:[400, 499]"},
     {{"* sourcetype=*", "* earliest=*", "* latest=*", " search *=*"},
-     .advice = "Splunk's language is not read: write topic:web status:500 _time:15m"},
+     .advice = "Splunk syntax is not supported: write topic:web status:500 _time:15m"},
     {{" index=*"}, .advice = "for Splunk's index, write topic:web; for a field, index:=web", "*:*"},
     {{" fields @*", " filter *[=(]*", " stats *(*", "* {$.*", "* { $.*", " \\?[a-z]*"},
      .advice = CLOUDWATCH},
     {{"*| where *==*"},
-     .advice = "Kusto is not read: begin with topic:NAME or *, as in topic:web status:500"},
+     .advice = "Kusto is not supported: begin with topic:NAME or *, as in topic:web status:500"},
     {{"*[ (-]@[a-z][a-z][a-z.]*:*"},
      .advice = "a field has no @ unless the line writes one: write http.status_code:500",
      "*@timestamp:*"},
-    {{" {\"\":*{*"}, .advice = "Elasticsearch's JSON is not read: write status:500 msg:timeout"},
+    {{" {\"\":*{*"},
+     .advice = "Elasticsearch's JSON is not supported: write status:500 msg:timeout"},
     {{"*" WORD ".keyword:*"}, .advice = "for a whole value, leave out .keyword: write app:=web"},
     {{"*:{ [a-z]*:*"}, .advice = "for a member of an object or array, write user.name:bob"},
     {{"* _stream_id:*", "* {} *"}, .advice = STREAMS},
-    {{"* \\*:[a-z\"]*"}, .advice = "a word without a name is looked for in all fields"},
+    {{"* \\*:[a-z\"]*"}, .advice = "a word without a field name is searched for in all fields"},
     {{"*[ (]+[a-z\"(]*"},
-     .advice = "+ is not needed: a line has to pass all filters that no OR stands between"},
+     .advice = "+ is not needed: filters are combined with AND unless you write OR"},
     {{"*" WORD "~[ )0-9]*"}, .advice = FUZZY},
     {{"*" WORD "~[a-z_\"'`/^]*"},
      .advice = "for a part of a field, write msg:*time* or msg:~\"regex\", with the colon"},

@@ -151,7 +151,8 @@ static void parse_text(struct rw_parser *p, struct rw_filter *parent, struct rw_
         rw_parser_fail(p, where, "expected a word or a \"phrase\"");
     if (is_quoted && rw_text_is_among(*p->at, "~^") && rw_text_is_digit(p->at[1]))
         rw_parser_fail(p, p->at,
-                       "there is no nearness and no boost: write both words, or seq(\"a\", \"b\")");
+                       "proximity search and boosting are not supported: write both words, or "
+                       "seq(\"a\", \"b\")");
     if (f.right != edge && rw_parser_pattern(p, STOPS).n > 0)
         rw_parser_fail(p, where, "* may only begin or end a word; try ~\"a.*b\", or quote it");
     if (!has_star && is_ordered(field)) {
@@ -330,7 +331,7 @@ static const struct function {
     {"ipv6_range", .refusal = "write ip:2001:db8::/32"},
     {"len_range",
      .refusal = "for a length, write user:~\"^.{3,8}$\", or _bytes:>1000 for the line's"},
-    {"string_range", .refusal = "texts are not compared: write user:~\"^[a-c]\""},
+    {"string_range", .refusal = "string ranges are not supported: write user:~\"^[a-c]\""},
     {"pattern_match", .refusal = "for a pattern, write ~\"took \\d+ ms\", or use | extract"},
     {"pattern_match_full", .refusal = "for a pattern, write _msg:~\"^took \\d+ ms$\""},
     {"pattern_match_prefix", .refusal = "for a pattern, write _msg:~\"^took \\d+\""},

@@ -188,7 +188,7 @@ static void parse_sort(struct rw_parser *p)
 {
     struct rw_query *q = p->query;
     if (q->limit >= 0)
-        rw_parser_fail(p, p->at, "sort comes before limit, and not after top");
+        rw_parser_fail(p, p->at, "sort must come before limit, and cannot follow top");
     rw_parser_keyword(p, "by");
     bool bracket = rw_parser_sign(p, "(");
     const bool has_minus = rw_parser_sign(p, "-");
@@ -237,7 +237,7 @@ static void parse_extract(struct rw_parser *p)
     for (const struct rw_extraction *e = p->query->extractions; e; e = e->next)
         n++;
     if (n == EXTRACTIONS_MAX || p->query->sort.p)
-        rw_parser_fail(p, where, "extract comes before sort, and at most 16 times");
+        rw_parser_fail(p, where, "extract must come before sort, and can be used at most 16 times");
     if (!rw_parser_at_quote(p))
         rw_parser_fail(p, where, "expected a pattern in quotes, such as \"took <ms> ms\"");
     const struct rw_str pattern = rw_parser_text(p, STOPS);
@@ -256,7 +256,7 @@ static void parse_filter(struct rw_parser *p)
     struct rw_err err;
     const char *where = p->at;
     if (q->limit >= 0)
-        rw_parser_fail(p, where, "filter comes before limit, and not after top");
+        rw_parser_fail(p, where, "filter must come before limit, and cannot follow top");
     if (strchr("|", rw_parser_peek(p)))
         rw_parser_fail(p, where, "expected a filter, such as count:>10");
     for (const struct rw_extraction *e = q->extractions; e; e = e->next)

@@ -482,7 +482,7 @@ void rw_run_task_done(struct rw_run *run, struct rw_task *t)
                    t->target->partition.topic.p, t->target->partition.index, t->batches.damaged_at);
     else if (t->batches.damaged)
         rw_err_set(&run->damage, RW_E_CORRUPT,
-                   "the result is incomplete: %s-%" PRId32 " is damaged at offset %" PRId64
+                   "the result is incomplete: %s-%" PRId32 " is corrupt at offset %" PRId64
                    " (see rollway log verify)",
                    t->target->partition.topic.p, t->target->partition.index, t->batches.damaged_at);
     if (t->err.code)

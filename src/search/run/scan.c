@@ -25,7 +25,7 @@ int rw_task_test(struct rw_task *t, const struct rw_record *raw)
     if (verdict == RW_VERDICT_MAYBE)
         return rw_err_set(&t->err, RW_E_TOO_BIG,
                           "a regular expression takes too many steps at offset %" PRId64
-                          " of %s-%" PRId32 ": avoid repeats inside repeats, such as (a+)+",
+                          " of %s-%" PRId32 ": avoid nested quantifiers, such as (a+)+",
                           raw->offset, t->source.topic.p, t->source.partition);
     if (verdict == RW_VERDICT_NO)
         return 0;

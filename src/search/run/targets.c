@@ -170,5 +170,5 @@ int rw_run_read_position(struct rw_run *run, struct rw_str text, struct rw_err *
         t->followed = offset;
     }
     return valid ? RW_OK
-                 : rw_err_set(ret_err, RW_E_INVAL, "this is not a position that a search gave");
+                 : rw_err_set(ret_err, RW_E_INVAL, "this is not a position that a search returned");
 }

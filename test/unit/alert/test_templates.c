@@ -37,7 +37,7 @@ static void expansions(void **state)
         {"{{ externalURL }} {{ $externalURL }} {{ parseDuration \"1h\" }}", 0,
          "http://c http://c 3600"},
         {"{{ humanize $labels.host }}", 0,
-         "<error expanding template: a humanize function has got no number>"},
+         "<error expanding template: a humanize function needs a number>"},
         {"{{ range 3 }}x{{ end }}", 0,
          "<error expanding template: range needs a list, an object or the labels>"},
         {"  {{- toUpper \"after an error\" }}", 0, "AFTER AN ERROR"}};

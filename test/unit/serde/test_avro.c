@@ -53,7 +53,7 @@ static void bad_schemas_are_refused_in_words(void **state)
     static const char *const cases[][2] = {
         {"{'type':", "JSON"},
         {"'strnig'", "strnig is defined neither"},
-        {RECORD("{'name':'a','type':'array','items':'int'}"), "alone is no type"},
+        {RECORD("{'name':'a','type':'array','items':'int'}"), "alone is not a type"},
         {RECORD("{'name':'a','type':'int'},{'name':'a','type':'int'}"), "has a twice"},
         {RECORD("{'name':'a','type':{'type':'fixed','name':'R','size':1}}"),
          "a: R is defined twice"},
@@ -70,8 +70,8 @@ static void flaws_are_named_and_do_not_refuse(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {RECORD("{'name':'a','type':'string','default':null}"), "R.a: null is no value"},
-        {RECORD("{'name':'a','type':'R','default':{}}"), "too intricate"},
+        {RECORD("{'name':'a','type':'string','default':null}"), "R.a: null is not a value"},
+        {RECORD("{'name':'a','type':'R','default':{}}"), "too complex"},
         {RECORD("{'name':'a-b','type':'int'}"), "a-b"},
         {RECORD("{'name':'a','type':['string','null'],'default':null}"), NULL},
         {RECORD("{'name':'a','type':'double','default':'NaN'}"), NULL}};
@@ -201,7 +201,7 @@ static void json_is_encoded_without_loss_or_refused(void **state)
         {RECORD("{'name':'a','type':['string','bytes'],'default':'test'}"), "{}", NULL},
         {LIST, "{}", "next: the field is missing"},
         {RECORD("{'name':'a','type':" MONEY ",'default':'\\u00ff'}"), "{}", NULL},
-        {MONEY, "1.005", "2 behind it"},
+        {MONEY, "1.005", "2 after it"},
         {"'int'", "2147483648", "32 bits"},
         {"'float'", "1e39", "too large"},
         {LOGICAL("long", "timestamp-millis"), "'2026-01-31T01:00:00+01:00'", NULL},

@@ -22,9 +22,9 @@ static void schemas_are_printed_or_refused(void **state)
         {OPEN("'a':{'type':'text'}"), "properties.a: \"type\" must be"},
         {"{'required':true}", "array of names"},
         {"{'minLength':-1}", "from 0 up"},
-        {"{'pattern':'('}", "no regular expression"},
+        {"{'pattern':'('}", "not a valid regular expression"},
         {"{'$ref':'#/$defs/a'}", "nothing at the $ref"},
-        {"{'$ref':'https://example.org/a.json'}", "nothing is fetched"}};
+        {"{'$ref':'https://example.org/a.json'}", "URLs are not fetched"}};
     for (size_t i = 0; i < RW_COUNT(cases); i++)
         expect_refused(JSON, cases[i][0], cases[i][1]);
     expect_printed(parsed(JSON, "{'z': 1, 'a': '\\u0041', 'z': 2}"), RW_SCHEMA_PLAIN,
