@@ -200,7 +200,7 @@ def _():
     broker.rollway("topic", "delete", "logs", "--yes")
     until(lambda: not broker.topics(), "it is not deleted")
     append(LOG, ["password=hunter2"])
-    c.says("is gone: restore it")
+    c.says("no longer exists: restore it")
     c.stop()
     assert "topic logs no longer exists" in c.once(status=5)
     c.start()

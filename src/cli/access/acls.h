@@ -7,9 +7,9 @@
 
 /* clang-format off */
 #define RW_ACL_RESOURCE_OPTIONS                                                                    \
-    {"topic", 't', RW_OPT_LIST, "NAME", "a topic; 'shop.*' is a prefix, and '*' matches all topics", "topic"},  \
-    {"group", 'g', RW_OPT_LIST, "NAME", "a consumer group or share group; * works as in --topic", "group"},     \
-    {"transactional-id", 0, RW_OPT_LIST, "NAME", "a transactional id; * works as in --topic", NULL},            \
+    {"topic", 't', RW_OPT_LIST, "NAME", "a topic; 'shop.*' is a prefix, '*' is all", "topic"},     \
+    {"group", 'g', RW_OPT_LIST, "NAME", "a consumer or share group; * as in --topic", "group"},    \
+    {"transactional-id", 0, RW_OPT_LIST, "NAME", "a transactional id; * as in --topic", NULL},     \
     {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL}
 /* clang-format on */
 
