@@ -385,7 +385,7 @@ static void one_partition_fails_alone(void **state)
     }
     begin(plain, true);
     w.logs[0] = "rr";
-    expect_failure(RW_E_BROKER, "shorter");
+    expect_failure(RW_E_BROKER, "truncated");
     end_complete(1);
 }
 
@@ -394,7 +394,7 @@ static void damage_a_new_topic_and_the_deadline(void **state)
     (void)state;
     begin(prefetching, true);
     w.flips_bits = true;
-    expect_failure(RW_E_CORRUPT, "damaged");
+    expect_failure(RW_E_CORRUPT, "corrupt");
     end();
     begin(plain, true);
     w.topic_id = 2;
