@@ -89,10 +89,15 @@ def read(crowd, rand):
         return
     offset = rand.randrange(start, end)
     limit, name = rand.choice((1, 2000, 1 << 20)), f"{topic}-{partition}"
-    error, records = crowd.patiently(Broker.fetch_batches, topic, partition, offset, limit)
-    if error == "OFFSET_OUT_OF_RANGE":
-        assert crowd.patiently(first, topic, partition)[1] > offset, f"{name} lacks {offset}"
-        return
+    while True:
+        process = crowd.broker.process
+        error, records = crowd.patiently(Broker.fetch_batches, topic, partition, offset, limit)
+        if error != "OFFSET_OUT_OF_RANGE":
+            break
+        if crowd.patiently(first, topic, partition)[1] > offset:
+            return
+        # A restart undoes a trim that was not yet acknowledged. The record must then be back.
+        assert crowd.broker.process is not process, f"{name} lacks {offset}"
     same("NONE", error, "Fetch")
     same(offset, int.from_bytes(records[:8], "big"), name)
     while records:
