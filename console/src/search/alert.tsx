@@ -21,8 +21,8 @@ export const CreateAlert = ({ query }: { query: string }) =>
         <Field label="Name" name="name" defaultValue={query.trim().slice(0, 60) || "Any line"} />
         <Lines label="Fires when this finds lines" name="expr" defaultValue={ruleQuery(query)} />
         <p class="dim">
-          It runs every minute with your permissions. To wait for more than ten lines, end it with{" "}
-          <code>| count | filter count:&gt;10</code>.
+          It runs every minute with your permissions. To wait for more than ten lines,
+          end it with <code>| count | filter count:&gt;10</code>.
         </p>
       </Action>
     </Scope>
