@@ -532,7 +532,7 @@ PYTHON
 @test "a question that is not answered with yes changes nothing: 1, and 130 for Ctrl-C" {
     "$R" topic create asked
     python3 - "$R" <<'PY'
-import os, pty, sys
+import os, pty, sys, termios
 
 for answer, status, words in ((b"n\n", 1, b"nothing was changed"), (b"\x04", 1, b"nothing was changed"),
                               (b"\x03", 130, b"\r\n")):
@@ -542,6 +542,10 @@ for answer, status, words in ((b"n\n", 1, b"nothing was changed"), (b"\x04", 1, 
     got = b""
     while b"[y/N] " not in got:
         got += os.read(fd, 1000)
+    # The terminal sends SIGINT first and discards pending output afterwards, including a quick response to that signal.
+    modes = termios.tcgetattr(fd)
+    modes[3] |= termios.NOFLSH
+    termios.tcsetattr(fd, termios.TCSANOW, modes)
     os.write(fd, answer)
     rest = b""
     try:
