@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any, Callable
 
-from common import LEAVE_TO_OS, begin, figures_of, keep, new_parser, tool
+from common import KAFKA_WARM_UP_S, LEAVE_TO_OS, begin, figures_of, keep, new_parser, tool, warm_up_kafka
 from kit import Broker, here, options
 from kit.daemon import ApacheKafka, Daemon
 from kit.usage import cpu_seconds
@@ -100,6 +100,18 @@ DISK = types.SimpleNamespace(name="disk")  # bench_disk_limit instead of a serve
 
 def ratio_of(figure, subject, limit):
     return subject[figure] / limit[figure] if limit[figure] else float("nan")
+
+
+def warm_up(kafka: ApacheKafka) -> None:
+    """Sends every kind of request that the rows send."""
+    run, loads = partial(net_load, kafka, seconds=1), []
+    for flush_messages in 1, LEAVE_TO_OS:
+        topic = make_topic(kafka, 2, flush_messages=flush_messages)
+        loads += [partial(run, "produce", topic, "-c", 2, "-d", 4, "-b", size) for size in (200, 16384, 1000000)]
+    loads += [partial(run, "fetch", topic, "-c", 2), partial(run, "tiny", "-", "-c", 8)]
+    if os.path.exists(tool("bench_rdkafka_load")):
+        loads.append(partial(figures_of, "bench_rdkafka_load", kafka.address, make_topic(kafka, 1), 100, 1))
+    warm_up_kafka(*loads)
 
 
 def run_produce(rollway, kafka):
@@ -267,7 +279,7 @@ def measure(name, figure, target, limit, subjects, load):
 
 
 def read_options(seconds):
-    parser = new_parser("build", rounds=5, seconds=float(seconds), older_mb=900.0)
+    parser = new_parser("build", rounds=5, seconds=float(seconds), older_mb=900.0, warm_up=KAFKA_WARM_UP_S)
     parser.add_argument("--before", help="an earlier rollway binary, measured in place of Apache Kafka")
     parser.add_argument("--only", help="only rows whose name contains this")
     begin(parser)
@@ -276,5 +288,7 @@ def read_options(seconds):
 if __name__ == "__main__":
     read_options(2)
     subjects = start_rollway(), start_rollway("before", options.before) if options.before else start_kafka()
+    if isinstance(subjects[1], ApacheKafka):
+        warm_up(subjects[1])
     for step in (run_tiny, run_produce, run_fetch, run_older_fetch, run_rdkafka):
         step(*subjects)

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import cache, partial
 
 import rpc
-from common import KAFKA_JVM, Figures, figures_of, tool
+from common import KAFKA_JVM, Figures, figures_of, tool, warm_up_kafka
 from groups import Side, synced_writes
 from kit import SPREAD, Cluster, Node, apache, here, new_topic, options, text_of, until
 from kit.daemon import Daemon
@@ -21,7 +21,7 @@ from kit.process import TOP
 from kit.usage import bytes_read, memory_kib
 from three_nodes import (BEFORE, LARGE, SMALL, Sides, Target, cluster_of, create, led_by_each,
                          limit, load, names, processor_seconds, report, run_rows, take_turns,
-                         three_nodes, warm_up_kafka, with_kafka)
+                         three_nodes, with_kafka)
 
 THIRDS = (22, 21, 21)
 IDLE_LEAST = 10  # percent of the machine that Kafka has to leave

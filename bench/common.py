@@ -1,19 +1,24 @@
 """What the benchmarks that start servers share. The servers come from the tests' kit."""
 
 import argparse
+import itertools
 import json
 import os
 import subprocess
 import sys
 import tempfile
+import time
+from collections.abc import Callable
 from typing import Any
 
 from kit import options
 from kit.ending import clean_up_at_signals
 
 # Those of Kafka's own start script.
-KAFKA_JVM = ("-Xms1g -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 "
-             "-XX:InitiatingHeapOccupancyPercent=35")
+KAFKA_GC = "-XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35"
+KAFKA_JVM = "-Xms1g -Xmx1g " + KAFKA_GC
+# The default of every --warm-up. On two cores, the JVM compiles for about 40 s under load.
+KAFKA_WARM_UP_S = 60.0
 LEAVE_TO_OS = 2**63 - 1  # as flush.messages
 Figures = dict[str, float]
 
@@ -38,6 +43,14 @@ def begin(parser: argparse.ArgumentParser) -> argparse.Namespace:
     options.program, tempfile.tempdir = options.bin + "/rollway", options.dir
     clean_up_at_signals()
     return options
+
+
+def warm_up_kafka(*loads: Callable[[], object]) -> None:
+    """Runs the loads in turn for --warm-up seconds."""
+    end, turns = time.monotonic() + options.warm_up, itertools.cycle(loads)
+    while time.monotonic() < end:
+        next(turns)()
+    os.sync()  # keeps the write-back out of the first round
 
 
 def tool(name: str) -> str:

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from broker import make_topic, net_load, start_kafka, start_rollway
-from common import Figures, begin, keep, new_parser
+from common import KAFKA_WARM_UP_S, Figures, begin, keep, new_parser
 from kit import options, until
 from kit.server import Server
 
@@ -64,7 +64,7 @@ def measure(server: Server) -> Figures:
     server.rollway("cluster", "config", "set", "log.cleaner.backoff.ms=10")
     print(server.name + ": writing", file=sys.stderr)
     fill(server, table)
-    produce(server, other, seconds=5)  # warms up
+    produce(server, other, seconds=options.warm_up if server.name == "kafka" else 5)
     quiet = statistics.median(produce(server, other)["p99_us"] for _ in range(9))
     *sealed, active = sorted(data.glob(f"{table}-0/*.log"))
     dirty = sum(f.stat().st_size for f in sealed)
@@ -102,7 +102,7 @@ def report(results: dict[str, Figures]) -> None:
         keep({"name": "compaction", "subject": name, **figures})
 
 
-begin(new_parser(gb=10.0, keys=1000000, record_bytes=200))
+begin(new_parser(gb=10.0, keys=1000000, record_bytes=200, warm_up=KAFKA_WARM_UP_S))
 results = {"rollway": measure(start_rollway())}
 if kafka := start_kafka():
     results["kafka"] = measure(kafka)

@@ -14,21 +14,17 @@ from collections.abc import Callable
 from functools import cache, partial
 
 import confluent_kafka
-from common import Figures, tool
+from common import Figures, tool, warm_up_kafka
 from kit import Cluster, Node, apache, new_topic, options, spawn, text_of, until, write_file
 from kit.clients import Writer
 from kit.usage import children_cpu_seconds
 from three_nodes import (LARGE, SMALL, Results, Sides, add_row, cluster_of, led_by_each, limit,
-                         load, names, processor_seconds, report, run_rows, take_turns, three_nodes,
-                         with_kafka)
+                         load, names, processor_seconds, report, run_rows, side_names, take_turns,
+                         three_nodes)
 
 LINES_PER_S = 1_000_000
 # The kit's Writer comes back sooner than librdkafka does by default.
 STOCK = {"reconnect.backoff.max.ms": 10000, "topic.metadata.refresh.interval.ms": 300000}
-
-
-def sides() -> list[str]:
-    return ["Rollway"] + ["Kafka"] * with_kafka()
 
 
 def seconds_until(holds: Callable[[], object], what: str, since: float) -> float:
@@ -109,9 +105,20 @@ def ended(c: Cluster, topic: str, leads_quorum: bool, how: str = "kill") -> Figu
     return figures
 
 
+@cache
+def warm_cluster(side: str) -> Cluster:
+    c = cluster_of(side)
+    if side == "Kafka":
+        targets = led_by_each(c, (1, 1, 1))
+        warm_up_kafka(partial(load, targets, *SMALL))
+        for _, topic, _ in targets:  # a killed node would have to recover them
+            c.delete(topic)
+    return c
+
+
 def each_side(measure: Callable[..., Figures], ours: int, **how: object) -> Results:
     """Rollway gets so many rounds, and Kafka, which takes half a minute for one, --rounds."""
-    both = {side: cluster_of(side) for side in sides()}
+    both = {side: warm_cluster(side) for side in side_names()}
     turns: Sides = {side: partial(measure, c, topic_of(c), **how) for side, c in both.items()}
     return take_turns(turns, warm_up=0, rounds={"Rollway": ours})
 
@@ -184,7 +191,7 @@ def start() -> None:
         return figures
 
     results = take_turns(
-        {side: partial(first_acknowledgement, side) for side in sides()}, warm_up=0)
+        {side: partial(first_acknowledgement, side) for side in side_names()}, warm_up=0)
     report("three empty nodes to an acknowledgement", "start_s", results, "Kafka", "<=0.1")
 
 

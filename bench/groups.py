@@ -11,7 +11,8 @@ from pathlib import Path
 from statistics import median
 from typing import Any, Callable
 
-from common import KAFKA_JVM, LEAVE_TO_OS, Figures, begin, figures_of, keep, new_parser
+from common import (KAFKA_JVM, KAFKA_WARM_UP_S, LEAVE_TO_OS, Figures, begin, figures_of, keep,
+                    new_parser, warm_up_kafka)
 from kit import Broker, here, options, until
 from kit.daemon import ApacheKafka
 from kit.usage import cpu_seconds
@@ -98,10 +99,14 @@ def beside_kafka(both: list[Side]) -> None:
             broker.load("make-groups", 1000, prefix="kept")
         compare("restart, 1,000 groups", "Kafka", [b.restart for b in both], 1, 0)
     ours, kafka = both
+    loads = {"commits": partial(kafka.load, "commits", 2),  # few clients leave the compiler a core
+             "transactions": partial(kafka.load, "transactions", 2),
+             "members": partial(kafka.load, "members", 100, "hundred")}
+    if wanted := [load for kind, load in loads.items() if kind in options.only]:
+        warm_up_kafka(*wanted)
     for kind, many, client in ("commits", 100, "group"), ("transactions", 16, "producer"):
         if kind not in options.only:
             continue
-        kafka.load(kind, 2, seconds=options.warm_up)  # few clients leave the JIT compiler a core
         for count, case in (many, f"{kind}, {many} {client}s"), (1, f"{kind}, 1 {client}"):
             compare(case, "Kafka", [partial(b.load, kind, count) for b in both],
                     options.rounds, 1)
@@ -136,13 +141,12 @@ def beside_itself(lines: Path, now: Side, old: Side | None) -> None:
 
 def main() -> None:
     rows = ["restart", "commits", "members", "transactions", "consume"]
-    parser = new_parser(rounds=4)
+    parser = new_parser(rounds=4, warm_up=KAFKA_WARM_UP_S)
     parser.add_argument("--before", help="an older rollway, to compare produce and fetch with")
     parser.add_argument("--set", action="append", default=[], help="KEY=VALUE for Rollway")
     parser.add_argument("--only", nargs="+", choices=rows, default=rows)
     parser.add_argument("--seconds", type=float, default=2,
                         help="of a round; over 1, so that it includes draining the journal")
-    parser.add_argument("--warm-up", type=float, default=25, help="seconds, for Kafka's JVM")
     begin(parser)
     needs_kafka = options.only != ["consume"]
     if needs_kafka and not os.environ.get("KAFKA_HOME"):

@@ -12,7 +12,7 @@ import threading
 import time
 from typing import Any
 
-from common import KAFKA_JVM, begin, keep, new_parser
+from common import KAFKA_JVM, KAFKA_WARM_UP_S, begin, keep, new_parser, warm_up_kafka
 from kit import TOP, Broker, apache, errors, free_port, here, options, spawn, until, write_file
 from kit.group_requests import commit
 from kit.mirror import Mirror
@@ -109,16 +109,22 @@ def mirror_maker(source: Any, target: Broker, topic: str, codec: str) -> subproc
 
 
 def seconds_for_a_gb(source: Any, codec: str, is_ours: bool) -> float:
-    """The best round, since Java compiles during the first ones."""
-    topic, records, rounds = f"{codec}-{is_ours}", 0, []
+    """The best round."""
+    topic, records = f"{codec}-{is_ours}", 0
+
+    def one_round() -> float:
+        nonlocal records
+        before, more = cpu_seconds(process.pid), write(source, topic, "-z", codec)
+        records = await_records(target, topic, records + more)
+        return (cpu_seconds(process.pid) - before) / (more * RECORD_BYTES / 1e9)
+
     source.create(topic, PARTITIONS)
     with Broker() as target:
         process = (Mirror(source, target, topic).process if is_ours
                    else mirror_maker(source, target, topic, codec))
-        for _ in range(options.rounds):
-            before, more = cpu_seconds(process.pid), write(source, topic, "-z", codec)
-            records = await_records(target, topic, records + more)
-            rounds.append((cpu_seconds(process.pid) - before) / (more * RECORD_BYTES / 1e9))
+        if not is_ours:
+            warm_up_kafka(one_round)
+        rounds = [one_round() for _ in range(options.rounds)]
         process.kill()
     source.delete(topic)
     return min(rounds)
@@ -195,7 +201,8 @@ def distance() -> None:
 
 def measure() -> None:
     rows = {row.__name__: row for row in (lag, processor, memory, idle, distance)}
-    parser = new_parser("build-bench", mb=1000, rounds=4, rate=5000, seconds=30, link=25)
+    parser = new_parser("build-bench", mb=1000, rounds=4, rate=5000, seconds=30, link=25,
+                        warm_up=KAFKA_WARM_UP_S)
     parser.add_argument("--source", choices=("rollway", *RELEASES), default="3.9")
     parser.add_argument("--only", nargs="+", choices=rows, default=rows)
     begin(parser)

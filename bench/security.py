@@ -18,7 +18,7 @@ from typing import Any, Iterator
 
 import acls
 from broker import make_topic, read_options, start_kafka
-from common import LEAVE_TO_OS, keep, tool
+from common import LEAVE_TO_OS, keep, tool, warm_up_kafka
 from kit import Broker, adopt, batch, free_port, here, options, until
 from kit.certificates import Certificate
 from kit.daemon import Daemon, listens
@@ -93,24 +93,28 @@ def tell(row: dict[str, Any]) -> None:
     print(json.dumps(row), flush=True)
 
 
+def filled_topic(root: Certificate, server: Any) -> str:
+    topic: str = make_topic(server, 1, flush_messages=LEAVE_TO_OS, retention_bytes=256 << 20,
+                            segment_bytes=128 << 20, file_delete_delay_ms=0)
+    load(root, server, produce_frames(topic), 600, BATCHES)
+    return topic
+
+
 def run_tls() -> None:
     root = Certificate(here(), "root")
     pem = root.issue("node").pem
     subjects = list(start_subjects(pem))
+    for kafka in subjects[1:]:
+        both = fetch_frames(filled_topic(root, kafka)), produce_frames(filled_topic(root, kafka))
+        warm_up_kafka(*(functools.partial(load, root, kafka, one, 1, 10**9) for one in both))
     for case, frames_of in (("fetch", fetch_frames), ("produce", produce_frames)):
         words = [pem, here("limit.dat"), case] + [len(megabyte())] * (case == "fetch")
         limit: Any = Daemon("limit", tool("bench_tls_limit"), "{port}", *words)
         limit.tls_port = limit.port
         frames = {"limit": frames_of("t")}
         for s in subjects:
-            topic = make_topic(
-                s, 1, flush_messages=LEAVE_TO_OS, retention_bytes=256 << 20,
-                segment_bytes=128 << 20,
-                file_delete_delay_ms=0,
-            )
-            load(root, s, produce_frames(topic), 600, BATCHES)
-            frames[s.name] = frames_of(topic)
-        # The first two rounds warm caches, and Java compiles.
+            frames[s.name] = frames_of(filled_topic(root, s))
+        # The first two rounds warm caches.
         everybody = [limit, *subjects]
         rounds = [
             {s.name: load(root, s, frames[s.name], options.seconds, 10**9) for s in everybody}

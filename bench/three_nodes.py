@@ -15,7 +15,7 @@ from functools import cache
 from statistics import mean, median
 from typing import Any
 
-from common import KAFKA_JVM, Figures, begin, figures_of, new_parser
+from common import KAFKA_JVM, KAFKA_WARM_UP_S, Figures, begin, figures_of, new_parser
 from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, until, write_file
 from kit.requests import dotted
 from kit.usage import cpu_seconds
@@ -100,6 +100,10 @@ def with_kafka() -> bool:
     return not options.without_kafka
 
 
+def side_names() -> list[str]:
+    return ["Rollway"] + ["Kafka"] * with_kafka()
+
+
 def take_turns(sides: Sides, warm_up: int = 1, rounds: dict[str, int] | None = None) -> Results:
     """rounds: for the sides that do not get --rounds."""
     results: Results = {name: [] for name in sides}
@@ -111,12 +115,6 @@ def take_turns(sides: Sides, warm_up: int = 1, rounds: dict[str, int] | None = N
                 figures = sides[name]()
                 results[name] += [figures] * (number >= warm_up)
     return results
-
-
-def warm_up_kafka(side: Callable[[], Figures]) -> None:
-    end = time.monotonic() + options.warm_up
-    while time.monotonic() < end:
-        side()
 
 
 def limit(results: Results, name: str, figure: str, value: float) -> Results:
@@ -182,10 +180,9 @@ def store_rows() -> None:
 def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
     """numbers: further options, with their defaults."""
     parts = {part.__name__.replace("_", "-"): part for part in functions}
-    parser = new_parser("", rounds=3, **numbers)
+    parser = new_parser("", rounds=3, warm_up=KAFKA_WARM_UP_S, **numbers)
     parser.add_argument("--only", nargs="+", choices=parts, default=parts)
     parser.add_argument("--seconds", type=float, default=2, help="of a round")
-    parser.add_argument("--warm-up", type=float, default=60, help="seconds of a row, for the JVMs")
     parser.add_argument("--without-kafka", action="store_true")
     parser.add_argument("--before", type=lambda path: os.path.abspath(path),
                         help=f"the program of commit {BEFORE}")
