@@ -268,6 +268,7 @@ def measure(name, figure, target, limit, subjects, load):
                "ratio": round(statistics.median(ratios[s.name]), 3),
                "cpu_ratio": round(statistics.median(cpu[s.name]), 3) if cpu[s.name] else None,
                "value": statistics.median(x[figure] for x in rounds[s.name]),
+               "rounds": [x[figure] for x in rounds[s.name]],
                "limit": statistics.median(x[figure] for x in limits),
                "p50_us": statistics.median(x["p50_us"] for x in rounds[s.name]),
                "p99_us": statistics.median(x["p99_us"] for x in rounds[s.name])}

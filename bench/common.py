@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from kit import options
@@ -60,6 +60,12 @@ def tool(name: str) -> str:
 def figures_of(name: str, *words: object, **how: Any) -> Any:
     """Runs a program of this folder, which prints one JSON object."""
     return json.loads(subprocess.check_output([tool(name), *map(str, words)], **how))
+
+
+def span(values: Iterable[float]) -> list[float]:
+    """The lowest and the highest round."""
+    ordered = sorted(values)
+    return [ordered[0], ordered[-1]]
 
 
 def keep(row: dict[str, Any]) -> None:

@@ -12,7 +12,7 @@ from statistics import median
 from typing import Any, Callable
 
 from common import (KAFKA_JVM, KAFKA_WARM_UP_S, LEAVE_TO_OS, Figures, begin, figures_of, keep,
-                    new_parser, warm_up_kafka)
+                    new_parser, span, warm_up_kafka)
 from kit import Broker, here, options, until
 from kit.daemon import ApacheKafka
 from kit.usage import cpu_seconds
@@ -88,7 +88,7 @@ def compare(case: str, beside: str, sides: list[Callable[[], Figures]],
         print(f"{case:28} {figure:13} {median(ours):14,.2f}  {beside:8} {median(theirs):14,.2f}"
               f"  {median(ratios):6.2f}x [{min(ratios):.2f} .. {max(ratios):.2f}]", flush=True)
         keep({"case": case, "figure": figure, "rollway": median(ours), beside: median(theirs),
-              "ratio": median(ratios), "range": [min(ratios), max(ratios)]})
+              "ratio": median(ratios), "range": span(ratios), "spans": [span(ours), span(theirs)]})
 
 
 def beside_kafka(both: list[Side]) -> None:

@@ -15,7 +15,7 @@ from functools import cache
 from statistics import mean, median
 from typing import Any
 
-from common import KAFKA_JVM, KAFKA_WARM_UP_S, Figures, begin, figures_of, new_parser
+from common import KAFKA_JVM, KAFKA_WARM_UP_S, Figures, begin, figures_of, new_parser, span
 from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, until, write_file
 from kit.requests import dotted
 from kit.usage import cpu_seconds
@@ -152,7 +152,8 @@ def report(case: str, figure: str, results: Results, beside: str, goal: str = ""
     paired = theirs if len(theirs) == len(ours) else [median(theirs)] * len(ours)
     ratios = [a / b for a, b in zip(ours, paired)]
     row: Row = {"case": case, "figure": figure, "rollway": median(ours), "beside": beside}
-    row |= {"theirs": median(theirs), "ratio": median(ratios), "range": [min(ratios), max(ratios)]}
+    row |= {"theirs": median(theirs), "ratio": median(ratios), "range": span(ratios)}
+    row["spans"] = [span(ours), span(theirs)]
     if goal:
         bound = float(goal[2:])
         met = row["ratio"] >= bound if goal[0] == ">" else row["ratio"] <= bound

@@ -14,7 +14,7 @@ import sys
 from functools import partial
 from html import escape
 from pathlib import Path
-from typing import Any, Callable, Iterator, NamedTuple
+from typing import Any, Callable, Iterator, NamedTuple, Sequence
 
 TOP = Path(__file__).resolve().parent.parent
 PAGES = ("docs/reference/performance.md", "docs/operations/production.md", "README.md",
@@ -26,6 +26,7 @@ LEVEL, LEVEL_OF_SIZES = 1.3, 1.05
 SIZES = ("bytes", "MB", "MiB")
 
 Result = dict[str, Any]
+Rounds = Sequence[float]  # includes the lowest and the highest round; empty if they are unknown
 
 
 class Row(NamedTuple):
@@ -35,16 +36,20 @@ class Row(NamedTuple):
     peer: str
     theirs: float
     commit: str = ""  # where it is not that of its file
-    rounds_disagree: bool = False  # on who is ahead
+    ratios: Rounds = ()  # of ours to theirs
+    spans: Sequence[Rounds] = ((), ())  # of ours and of theirs
+
+    def lead_at(self, ratio: float) -> float:
+        return ratio if "/" in self.unit else 1 / ratio
 
     def lead(self) -> float:
         """How many times better ours is: below 1 the peer is ahead."""
-        ratio = self.ours / self.theirs
-        return ratio if "/" in self.unit else 1 / ratio
+        return self.lead_at(self.ours / self.theirs)
 
     def is_level(self) -> bool:
         noise = LEVEL_OF_SIZES if self.unit in SIZES else LEVEL
-        return self.rounds_disagree or 1 / noise < self.lead() < noise
+        rounds_disagree = min(self.ratios, default=1) < 1 < max(self.ratios, default=1)
+        return rounds_disagree or 1 / noise < self.lead() < noise
 
 
 # For each name of a figure: its unit, and what it adds to the name of the case. More is better
@@ -107,9 +112,9 @@ def row_of(case: str, figure: str, ours: float, peer: str, theirs: float) -> Row
 
 
 def row_with_rounds(r: Result, peer: str, theirs: float) -> Row:
-    low, high = r.get("range", (0, 0))
     row = row_of(r["case"], r["figure"], r["rollway"], peer, theirs)
-    return row._replace(commit=r.get("commit", ""), rounds_disagree=low < 1 < high)
+    return row._replace(commit=r.get("commit", ""), ratios=r.get("range", ()),
+                        spans=r.get("spans", row.spans))
 
 
 def cluster(results: list[Result]) -> Iterator[Row]:
@@ -122,7 +127,8 @@ def security(results: list[Result]) -> Iterator[Row]:
     for r in results:
         if r.get("beside") == "kafka":
             ours, kafka = (1 / seconds for seconds in r["s_per_gb"])
-            yield Row(r["case"].partition(",")[0], "GB/processor s", ours, "Kafka", kafka)
+            yield Row(r["case"].partition(",")[0], "GB/processor s", ours, "Kafka", kafka,
+                      ratios=[1 / ratio for ratio in r["range"]])
 
 
 def grpc(results: list[Result]) -> Iterator[Row]:
@@ -133,10 +139,12 @@ def grpc(results: list[Result]) -> Iterator[Row]:
 
 
 def producer(results: list[Result]) -> Iterator[Row]:
-    ours = {r["name"]: r["value"] for r in results if r["subject"] == "rollway"}
+    ours = {r["name"]: r for r in results if r["subject"] == "rollway"}
     for r in results:
         if r["subject"] == "kafka" and "limit" not in r["name"]:
-            yield row_of(r["name"], r["figure"], ours[r["name"]], "Kafka", r["value"])
+            row = row_of(r["name"], r["figure"], ours[r["name"]]["value"], "Kafka", r["value"])
+            spans = [side.get("rounds", ()) for side in (ours[r["name"]], r)]
+            yield row._replace(ratios=[a / b for a, b in zip(*spans)], spans=spans)
 
 
 def groups(results: list[Result]) -> Iterator[Row]:
@@ -205,7 +213,7 @@ def stores_by_case(results: list[Result]) -> dict[str, list[Row]]:
     for r in results:
         cases.setdefault(r["case"], []).append(
             Row(r["case"], "/s", r["rollway_rate"], r["limit"], r["limit_rate"],
-                rounds_disagree=r["ratio_min"] < 1 < r["ratio_max"]))
+                ratios=(r["ratio_min"], r["ratio_max"])))
     return cases
 
 
@@ -256,11 +264,18 @@ def amount(value: float, unit: str) -> str:
     return f"{round(value, digits):,.{max(digits, 0)}f}{'' if unit in ('/s', '') else ' '}{unit}"
 
 
+def range_of(rounds: Rounds, show: Callable[[float], str] = "{:.1f}".format) -> str:
+    low, high = show(min(rounds, default=0)), show(max(rounds, default=0))
+    return f" ({low}–{high})" if low != high else ""
+
+
 def verdict(row: Row) -> str:
-    lead = row.lead()
+    lead, leads = row.lead(), [row.lead_at(ratio) for ratio in row.ratios]
     if row.is_level():
-        return "level"
-    return f"Rollway, {lead:.1f}×" if lead > 1 else f"**{row.peer}, {1 / lead:.1f}×**"
+        return "level" + range_of(leads)
+    if lead > 1:
+        return f"Rollway, {lead:.1f}×{range_of(leads)}"
+    return f"**{row.peer}, {1 / lead:.1f}×**{range_of([1 / one for one in leads])}"
 
 
 def markdown(head: list[str], lines: list[list[str]], commits: list[str] | None = None) -> str:
@@ -276,8 +291,9 @@ def commits_of(name: str, rows: list[Row]) -> list[str]:
 
 
 def cells(row: Row, names_peer: bool = False) -> list[str]:
-    theirs = amount(row.theirs, row.unit) + (f" ({row.peer})" if names_peer else "")
-    return [row.case, amount(row.ours, row.unit), theirs]
+    ours, theirs = (amount(value, row.unit) + range_of(rounds, partial(amount, unit=""))
+                    for value, rounds in zip((row.ours, row.theirs), row.spans))
+    return [row.case, ours, theirs + (f" ({row.peer})" if names_peer else "")]
 
 
 def table(name: str, rows: list[Row]) -> str:
@@ -338,8 +354,11 @@ def goals(name: str) -> str:
 
 
 def own_rows(name: str) -> list[Row]:
-    return [row_with_rounds(r, r["beside"], r["theirs"]) for r in results_of(name)[1:]
+    """Where the baseline is a constant, the ratios give the range of Rollway's rounds."""
+    rows = [row_with_rounds(r, r["beside"], r["theirs"]) for r in results_of(name)[1:]
             if "ratio" in r]
+    return [row if row.peer == "healthy" else
+            row._replace(spans=([ratio * row.theirs for ratio in row.ratios], ())) for row in rows]
 
 
 def zones() -> str:
@@ -459,7 +478,7 @@ def headlines() -> str:
                   for row in rows]
         commits += commits_of(name, rows)
     rows = [row for row in own_rows("zones") if row.case.startswith(ZONES_HEADLINE[0])]
-    lines += [[ZONES_HEADLINE[1], amount(row.ours, row.unit), "not measured", ""] for row in rows]
+    lines += [[ZONES_HEADLINE[1], cells(row)[1], "not measured", ""] for row in rows]
     commits += commits_of("zones", rows)
     text = markdown(["", "Rollway", "Kafka, or as named", "ahead"], lines, commits)
     is_one_commit = len(set(commits)) == 1
