@@ -19,9 +19,9 @@ from kit import SPREAD, Cluster, Node, apache, here, new_topic, options, text_of
 from kit.daemon import Daemon
 from kit.process import TOP
 from kit.usage import bytes_read, memory_kib
-from three_nodes import (BEFORE, LARGE, SMALL, Sides, Target, cluster_of, create, led_by_each,
-                         limit, load, names, processor_seconds, report, run_rows, take_turns,
-                         three_nodes, with_kafka)
+from three_nodes import (BEFORE, LARGE, SMALL, Sides, Target, cluster_of, create, disk_statistics,
+                         led_by_each, limit, load, names, processor_seconds, report, run_rows,
+                         take_turns, three_nodes, with_kafka)
 
 THIRDS = (22, 21, 21)
 IDLE_LEAST = 10  # percent of the machine that Kafka has to leave
@@ -113,12 +113,7 @@ def spread() -> None:
 
 
 def disk_flushes() -> int:
-    """Of the disk that has the data, by everybody."""
-    device = os.stat(".").st_dev
-    folder = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}"
-    folder += "/.." * os.path.exists(folder + "/partition")
-    assert os.path.exists(folder), "the data is on no block device"
-    return int(text_of(folder + "/stat").split()[15])
+    return disk_statistics()[15]
 
 
 def flushes() -> None:

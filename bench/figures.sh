@@ -28,6 +28,8 @@ beside() {
     if [ -e "${!1:-}" ]; then measure "${@:2}"; else stale+=("$2 (set $1)"); fi
 }
 
+measure kafka-tools --only partitions-12 partitions-1
+measure volume --only java-ext4 java-xfs
 measure cluster --only idle latency partitions fixed-rate large
 measure zones --only latency throughput copying
 measure groups
@@ -40,7 +42,7 @@ fi
 beside VICTORIA_LOGS search
 beside ROLLWAY_PEERS loggers --rounds 40 --bursts 240
 if [ "$1" = headlines ]; then
-    measure failover --only kill
+    measure failover --only kill silent
 else
     measure failover --only start kill kill-both silent
     for name in sickness security grpc compaction scan backup mirror memory startup widths; do measure $name; done

@@ -5,6 +5,7 @@ foreach name : ['net_load', 'net_limit']
 endforeach
 executable('bench_tls_limit', 'tls_limit.c', dependencies: dependency('openssl'))
 executable('bench_disk_limit', 'disk_limit.c', link_with: bench_frame, dependencies: dependency('threads'))
+executable('bench_capped_device', 'capped_device.c', link_with: bench_frame)
 # Load by the client library that most programs use.
 dep_rdkafka = dependency('rdkafka', required: false)
 if dep_rdkafka.found()

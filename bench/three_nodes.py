@@ -1,5 +1,5 @@
-"""What cluster.py, failover.py and sickness.py share: clusters of three nodes that are brokers and
-controllers, load on them, sides that take turns, and the rows of the result."""
+"""What the cluster benchmarks share: clusters of three nodes that are brokers and controllers,
+load on them, sides that take turns, and the rows of the result."""
 
 import itertools
 import json
@@ -16,7 +16,7 @@ from statistics import mean, median
 from typing import Any
 
 from common import KAFKA_JVM, KAFKA_WARM_UP_S, Figures, begin, figures_of, new_parser, span
-from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, until, write_file
+from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, text_of, until, write_file
 from kit.requests import dotted
 from kit.usage import cpu_seconds
 
@@ -78,6 +78,15 @@ def processor_seconds(nodes: list[Node]) -> float:
     return sum(cpu_seconds(n.process.pid) for n in nodes)
 
 
+def disk_statistics() -> list[int]:
+    """The kernel's counters for the disk that has the data. They include all other processes."""
+    device = os.stat(".").st_dev
+    folder = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}"
+    folder += "/.." * os.path.exists(folder + "/partition")
+    assert os.path.exists(folder), "the data is on no block device"
+    return list(map(int, text_of(folder + "/stat").split()))
+
+
 def load(targets: list[Target], *more: object, kind: str = "produce") -> Figures:
     """One generator for each target, all at once."""
 
@@ -90,7 +99,8 @@ def load(targets: list[Target], *more: object, kind: str = "produce") -> Figures
         each = list(pool.map(generate, targets))
     summed = ("bytes", "gb_per_s", "requests", "requests_per_s")
     sums = {key: sum(one[key] for one in each) for key in summed}
-    return {**sums, "p50_us": mean(one["p50_us"] for one in each)}
+    return {**sums, "p50_us": mean(one["p50_us"] for one in each),
+            "p99_us": max(one["p99_us"] for one in each)}
 
 
 # ---- rounds ----
@@ -122,6 +132,12 @@ def limit(results: Results, name: str, figure: str, value: float) -> Results:
 
 
 # ---- the result ----
+
+
+def print_rounds(case: str, results: Results) -> None:
+    for side, rounds in results.items():
+        for figures in rounds:
+            print(f"{case}, {side:8}", *(f" {k} {v:.2f}" for k, v in figures.items()), flush=True)
 
 
 def print_row(r: Row) -> None:
