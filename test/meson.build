@@ -4,7 +4,7 @@ python = find_program('/usr/bin/python3', 'python3')
 # Tests mirror the sources: test/unit/<folder>/test_<file>.c. Each folder lists its own.
 test_support = declare_dependency(include_directories: include_directories('support'))
 wire_messages_c = files('support/wire_messages.c')
-foreach folder : ['base', 'sasl', 's3', 'wire', 'batch', 'cold', 'auth', 'part', 'group', 'admin', 'meta', 'health', 'txn', 'share', 'log', 'lib', 'os', 'client', 'logger', 'line', 'pipe', 'collect', 'serde', 'registry', 'search', 'mask', 'alert', 'backup', 'broker', 'cli', 'sim']
+foreach folder : ['base', 'sasl', 's3', 'wire', 'batch', 'cold', 'auth', 'part', 'group', 'admin', 'meta', 'health', 'txn', 'share', 'log', 'lib', 'os', 'client', 'logger', 'line', 'pipe', 'collect', 'serde', 'registry', 'search', 'logql', 'mask', 'alert', 'backup', 'broker', 'cli', 'sim']
   subdir('unit' / folder)
 endforeach
 subdir('broker')

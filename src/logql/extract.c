@@ -1,35 +1,27 @@
 /* The parser stages, which make labels of what a line holds. */
 #include "base/json_scan.h"
 #include "base/units.h"
+#include "logql/label_name.h"
 #include "logql/pipeline.h"
 #include "line/parse.h"
 #include "line/text.h"
 #include "line/mend.h"
-
-enum { NAME_BYTES_MAX = 512 };
 
 /* first_second, with "_" for what a name may not have. Empty when it is too long. */
 static struct rw_str join_name(struct rw_logql_pipeline *p, struct rw_str first,
                                struct rw_str second)
 {
     int32_t n = first.n + 1 + second.n;
-    char *name = n <= NAME_BYTES_MAX && second.n ? rw_logql_allocate(p, (size_t)n) : NULL;
+    char *name = n <= RW_LOGQL_NAME_BYTES_MAX && second.n ? rw_logql_allocate(p, (size_t)n) : NULL;
     if (!name)
         return RW_STR_LIT("");
-    char *to = mempcpy(name, first.p, (size_t)first.n);
-    if (first.n || rw_text_is_digit(second.p[0]))
-        *to++ = '_';
-    for (int32_t i = 0; i < second.n; i++)
-        *to++ = rw_text_is_word(second.p[i]) ? second.p[i] : '_';
-    return rw_text_between(name, to);
+    memcpy(name, first.p, (size_t)first.n);
+    return rw_logql_extend_name(name, first.n, second);
 }
 
-void rw_logql_add_label(struct rw_logql_pipeline *p, struct rw_str name, struct rw_str value,
-                        enum rw_search_origin origin)
+static void add_legal_label(struct rw_logql_pipeline *p, struct rw_str name, struct rw_str value,
+                            enum rw_search_origin origin)
 {
-    if (p->n_labels > RW_LOGQL_LABELS_MAX)
-        return;
-    name = join_name(p, RW_STR_LIT(""), name);
     const struct rw_search_field *other = rw_logql_find_label(p, name);
     if (other && p->written.stream.p && other->value.p == p->written.stream.p &&
         other->origin == RW_SEARCH_METADATA)
@@ -40,6 +32,16 @@ void rw_logql_add_label(struct rw_logql_pipeline *p, struct rw_str name, struct 
     }
     if (name.n && !(other && other->value.n && p->set_by[other - p->labels] == p->parser))
         rw_logql_set_label(p, name, value, origin);
+}
+
+void rw_logql_add_label(struct rw_logql_pipeline *p, struct rw_str name, struct rw_str value,
+                        enum rw_search_origin origin)
+{
+    if (p->n_labels > RW_LOGQL_LABELS_MAX)
+        return;
+    name = join_name(p, RW_STR_LIT(""), name);
+    if (!rw_logql_skip_label(p, name))
+        add_legal_label(p, name, value, origin);
 }
 
 /* ---- JSON ---- */
@@ -166,11 +168,31 @@ static void add_members(struct rw_logql_pipeline *p, const struct rw_logql_stage
                            RW_SEARCH_JSON);
 }
 
+/* False: the fast path does not apply, and nothing was added. */
+static bool add_picks(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage,
+                      struct rw_logql_picker *picker, struct rw_str json)
+{
+    if (!p->projection || stage->kind != RW_LOGQL_JSON || stage->items)
+        return false;
+    const struct rw_logql_picks *picks = rw_logql_pick(picker, p->projection, json);
+    if (!picks)
+        return false;
+    p->n_skipped += picks->n_skipped;
+    for (const struct rw_logql_pick *pick = picks->at; pick < picks->at + picks->n; pick++) {
+        const struct rw_json_value v = {RW_JSON_STRING, pick->escapes, pick->text};
+        if (!pick->is_array)
+            add_legal_label(p, pick->name, rw_logql_json_text(p, &v), RW_SEARCH_JSON);
+    }
+    return true;
+}
+
 /* For `| json | line_format "{{.log}}"`. False: the line has no wrapper of JSON, or was changed. */
 static bool add_wrapper(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
     if (!p->written.json.p || p->line.p != p->written.text.p)
         return false;
+    if (add_picks(p, stage, &p->wrapper_picker, p->written.json))
+        return true;
     struct rw_json_scan scan = rw_json_scan(p->written.json, NULL);
     struct rw_json_value whole;
     if (rw_json_next(&scan, &whole))
@@ -182,6 +204,8 @@ static bool add_wrapper(struct rw_logql_pipeline *p, const struct rw_logql_stage
 static void extract_json(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
     const bool is_wrapped = add_wrapper(p, stage);
+    if (add_picks(p, stage, &p->line_picker, p->line))
+        return;
     struct rw_json_scan scan = rw_json_scan(p->line, NULL);
     struct rw_json_value whole;
     if ((rw_json_next(&scan, &whole) == RW_OK || read_mended(p, &scan, &whole)) &&

@@ -4,10 +4,17 @@
 #include <math.h>
 #include "base/mem.h"
 #include "line/text.h"
+#include "search/header_labels.h"
 
 #define LINE_MEMORY_MAX (32u << 20)
 #define DETAILS_LABEL   RW_STR_LIT("__error_details__")
 #define ERROR_LABEL     RW_STR_LIT("__error__")
+
+/* A series may add `level` and `severity_number` after the last stage. */
+enum { SERIES_LABELS = 2 };
+
+/* A placeholder for the value of detected_level, recognized by its address. */
+static const char deferred_level[] = "deferred";
 
 struct rw_logql_pipeline *rw_logql_pipeline_new(const struct rw_logql_selection *selection,
                                                 const atomic_bool *stop)
@@ -33,6 +40,8 @@ void rw_logql_pipeline_free(struct rw_logql_pipeline *p)
         rw_regex_free(p->kept[i].compiled);
         rw_buf_deinit(&p->kept[i].text);
     }
+    rw_logql_picker_deinit(&p->line_picker);
+    rw_logql_picker_deinit(&p->wrapper_picker);
     rw_zone_deinit(&p->zone);
     rw_line_record_deinit(&p->pairs);
     rw_arena_deinit(&p->arena);
@@ -63,9 +72,16 @@ struct rw_search_field *rw_logql_find_label(struct rw_logql_pipeline *p, struct 
     return NULL;
 }
 
+static struct rw_str detect_level(struct rw_logql_pipeline *p)
+{
+    return rw_str(rw_search_level_name(rw_search_record_level(p->record)));
+}
+
 struct rw_str rw_logql_label(struct rw_logql_pipeline *p, struct rw_str name)
 {
     const struct rw_search_field *f = rw_logql_find_label(p, name);
+    if (f && f->value.p == deferred_level && f->value.n)
+        return detect_level(p);
     if (!f && p->severity_number.p && rw_str_is(name, "severity_number"))
         return p->severity_number;
     if (f || !rw_str_is(name, "level"))
@@ -279,11 +295,16 @@ static bool apply_stage(struct rw_logql_pipeline *p, const struct rw_logql_stage
     return true;
 }
 
+/* Deriving the level or the service may parse the line, so it is done only on demand. */
 static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
 {
     const int32_t prefix = (int32_t)strlen(RW_SEARCH_HEADER_META);
-    const char *level = rw_search_level_name(rw_search_record_level(r));
-    struct rw_search_fields labels = rw_search_record_labels(r);
+    const struct rw_logql_projection *only = p->projection;
+    p->record = r;
+    const struct rw_str level =
+        !only || only->reads_detected_level ? detect_level(p) : rw_str(deferred_level);
+    const struct rw_search_fields labels =
+        !only || only->has_service ? rw_search_record_labels(r) : rw_search_record_header_labels(r);
     struct rw_record_header h;
     rw_arena_reset(&p->arena);
     r->failed |= !rw_line_as_written(r->line, p->wrappers, &r->arena, &p->written);
@@ -294,10 +315,12 @@ static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
     }
     p->line = p->written.text;
     p->time_ns = rw_search_record_time_ns(r);
-    p->severity_number = rw_search_record_severity_number(r);
-    p->n_labels = 0;
+    p->severity_number =
+        !only || only->has_severity_number ? rw_search_record_severity_number(r) : RW_STR_NULL;
+    p->n_labels = p->n_skipped = 0;
     for (size_t i = 0; i < labels.n; i++)
-        rw_logql_set_label(p, labels.at[i].name, labels.at[i].value, RW_SEARCH_LABEL);
+        if (!rw_logql_skip_label(p, labels.at[i].name))
+            rw_logql_set_label(p, labels.at[i].name, labels.at[i].value, RW_SEARCH_LABEL);
     for (struct rw_slice rest = r->raw.headers; rest.n && rw_record_next_header(&rest, &h) == 1;) {
         if (h.key.n <= prefix || memcmp(h.key.p, RW_SEARCH_HEADER_META, (size_t)prefix) != 0)
             continue;
@@ -306,18 +329,45 @@ static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
     }
     if (p->written.stream.p && !rw_logql_find_label(p, RW_STR_LIT("stream")))
         rw_logql_set_label(p, RW_STR_LIT("stream"), p->written.stream, RW_SEARCH_METADATA);
-    rw_logql_set_label(p, RW_STR_LIT("detected_level"), rw_str(level), RW_SEARCH_METADATA);
+    if (!rw_logql_skip_label(p, RW_STR_LIT("detected_level")))
+        rw_logql_set_label(p, RW_STR_LIT("detected_level"), level, RW_SEARCH_METADATA);
     if (r->failed)
         p->failure = "out of memory";
 }
 
-int rw_logql_pipeline_apply(struct rw_logql_pipeline *p, struct rw_search_record *r,
-                            struct rw_err *ret_err)
+static bool run_stages(struct rw_logql_pipeline *p, struct rw_search_record *r)
 {
     const struct rw_logql_stage *stage = p->selection->stages;
     load_record(p, r);
     rw_logql_allow_work(p, p->line.n);
     while (stage && rw_logql_count_work(p, 0) && apply_stage(p, stage))
         stage = stage->next;
-    return p->failure ? rw_err_set(ret_err, RW_E_TOO_BIG, "%s", p->failure) : stage == NULL;
+    return stage == NULL;
+}
+
+int rw_logql_pipeline_project(struct rw_logql_pipeline *p,
+                              const struct rw_logql_projection *projection,
+                              struct rw_search_record *r, struct rw_err *ret_err)
+{
+    const int64_t work = p->work;
+    const char *failure = p->failure;
+    p->projection = projection->needs_all ? NULL : projection;
+    bool passed = run_stages(p, r);
+    /* Which labels fall beyond the limit depends on the skipped ones too. */
+    if (p->projection && p->n_labels + p->n_skipped + SERIES_LABELS > RW_LOGQL_LABELS_MAX) {
+        p->projection = NULL;
+        p->work = work;
+        p->failure = failure;
+        passed = run_stages(p, r);
+    }
+    if (r->failed)
+        p->failure = "out of memory";
+    return p->failure ? rw_err_set(ret_err, RW_E_TOO_BIG, "%s", p->failure) : passed;
+}
+
+int rw_logql_pipeline_apply(struct rw_logql_pipeline *p, struct rw_search_record *r,
+                            struct rw_err *ret_err)
+{
+    static const struct rw_logql_projection all = {.needs_all = true};
+    return rw_logql_pipeline_project(p, &all, r, ret_err);
 }

@@ -3,6 +3,7 @@
 
 #include "base/json_scan.h"
 #include "line/runtime.h"
+#include "logql/json_picker.h"
 #include "logql/logql.h"
 #include "search/regex.h"
 
@@ -37,6 +38,12 @@ struct rw_logql_pipeline {
     uint64_t parser, set_by[RW_LOGQL_LABELS_MAX + 1];
     struct rw_zone zone; /* that a template asked for last */
     char zone_name[RW_ZONE_NAME];
+
+    /* The last record's projection. NULL: it has all its labels. */
+    const struct rw_logql_projection *projection;
+    size_t n_skipped; /* an upper bound for the labels that it lacks */
+    struct rw_search_record *record;
+    struct rw_logql_picker line_picker, wrapper_picker;
 };
 
 /* `stop`, if not NULL, makes it give up, also in the middle of a record. NULL: no memory. */
@@ -46,11 +53,24 @@ void rw_logql_pipeline_free(struct rw_logql_pipeline *p); /* NULL is fine */
 /* 1: the record passes, 0: it does not, RW_E_TOO_BIG. The selector is not checked. */
 int rw_logql_pipeline_apply(struct rw_logql_pipeline *p, struct rw_search_record *r,
                             struct rw_err *ret_err);
+/* The same, but only the projection's labels are valid afterwards, and only while `r` is unchanged.
+ * Every call on a pipeline must pass the same projection. */
+int rw_logql_pipeline_project(struct rw_logql_pipeline *p,
+                              const struct rw_logql_projection *projection,
+                              struct rw_search_record *r, struct rw_err *ret_err);
 
 /* wrappers.c: for rw_line_as_written(). */
 unsigned rw_logql_wrappers(const struct rw_logql_selection *selection);
 
 /* ---- for the stages ---- */
+
+/* True: the label is outside the projection, and has been counted as skipped. */
+static inline bool rw_logql_skip_label(struct rw_logql_pipeline *p, struct rw_str name)
+{
+    const bool skips = p->projection && !rw_logql_projection_find(p->projection, name).p;
+    p->n_skipped += skips;
+    return skips;
+}
 
 /* Empty when there is none. */
 struct rw_str rw_logql_label(struct rw_logql_pipeline *p, struct rw_str name);

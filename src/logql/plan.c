@@ -20,6 +20,7 @@ struct plan {
     struct rw_query_stage stage;
     struct rw_query *query;
     const struct rw_logql_expr *leaf;
+    struct rw_logql_projection projection;
     int64_t from_ns, to_ns;
     /* What the stages do, beyond what the tree has. */
     bool filters, parses, cuts_words, changes_line, changes_labels;
@@ -76,7 +77,7 @@ static void put_series(struct worker *w, struct rw_search_record *r)
     const struct rw_str level = RW_STR_LIT("level"), number = RW_STR_LIT("severity_number");
     struct rw_logql_pipeline *p = w->pipeline;
     size_t n = 0;
-    if (e->grouping.only)
+    if (e->grouping.only && (!p->projection || p->projection->has_level))
         rw_logql_set_label(p, level, rw_logql_label(p, level), RW_SEARCH_ADDED);
     if (e->grouping.only && p->severity_number.p)
         rw_logql_set_label(p, number, rw_logql_label(p, number), RW_SEARCH_ADDED);
@@ -93,9 +94,21 @@ static void put_series(struct worker *w, struct rw_search_record *r)
     rw_search_record_put(r, SERIES_FIELD, rw_text_of(rw_slice(w->series.p, w->series.n)));
 }
 
+/* printf takes longer than the whole pipeline, and most values are positive integers. */
+static const char *format_number(struct rw_arena *arena, double value)
+{
+    char digits[16];
+    char *const end = digits + sizeof(digits), *at = end;
+    if (!(value >= 1 && value < 1e15 && value == (double)(int64_t)value))
+        return rw_arena_printf(arena, "%.17g", value);
+    for (uint64_t rest = (uint64_t)value; rest > 0; rest /= 10)
+        *--at = (char)('0' + rest % 10);
+    return rw_arena_cstr(arena, rw_text_between(at, end));
+}
+
 static void put_number(struct rw_search_record *r, struct rw_str name, double value)
 {
-    const char *text = rw_arena_printf(&r->arena, "%.17g", value);
+    const char *text = format_number(&r->arena, value);
     r->failed |= !text;
     rw_search_record_put(r, name, rw_str(text));
 }
@@ -117,13 +130,15 @@ static void put_values(const struct worker *w, struct rw_search_record *r)
 static int apply_pipeline(void *state, struct rw_search_record *r, struct rw_err *ret_err)
 {
     struct worker *w = state;
+    const struct rw_logql_projection *projection = &w->plan->projection;
     if (w->plan->leaf->kind == RW_LOGQL_LINES) {
         int64_t ns = rw_search_record_time_ns(r);
         if (ns < w->plan->from_ns || ns >= w->plan->to_ns)
             return 0;
-        return w->plan->filters ? rw_logql_pipeline_apply(w->pipeline, r, ret_err) : 1;
+        return w->plan->filters ? rw_logql_pipeline_project(w->pipeline, projection, r, ret_err)
+                                : 1;
     }
-    int rc = rw_logql_pipeline_apply(w->pipeline, r, ret_err);
+    int rc = rw_logql_pipeline_project(w->pipeline, projection, r, ret_err);
     if (rc == 1) {
         put_series(w, r);
         put_values(w, r);
@@ -275,6 +290,7 @@ static struct plan *new_plan(const struct rw_logql *query, size_t leaf)
                 memmem(query->text.p, (size_t)query->text.n, "stream", strlen("stream")) != NULL,
             .wrappers = rw_logql_wrappers(copy.leaves[leaf]->selection),
             .leaf = copy.leaves[leaf]};
+        rw_logql_projection_init(&plan->projection, plan->leaf);
         rw_logql_use_zones(&copy, query->leaves[leaf]->selection->zone_files);
         for (const struct rw_logql_condition *c = plan->leaf->selection->matchers; c; c = c->next)
             add_condition(plan, q->filter, c);

@@ -18,6 +18,7 @@
 #include "line/message_field.h"
 #include "line/nested.h"
 #include "line/parse.h"
+#include "search/header_labels.h"
 #include "search/key.h"
 #include "search/level.h"
 #include "search/shape.h"
@@ -625,6 +626,12 @@ struct rw_str rw_search_record_severity_number(const struct rw_search_record *r)
     return stated.p && rw_search_level_parse(stated, &level) && numbers[level]
                ? rw_str(numbers[level])
                : RW_STR_NULL;
+}
+
+struct rw_search_fields rw_search_record_header_labels(struct rw_search_record *r)
+{
+    read_headers(r);
+    return (struct rw_search_fields){.at = r->fields.at, .n = r->n_labels};
 }
 
 struct rw_search_fields rw_search_record_labels(struct rw_search_record *r)

@@ -14,8 +14,10 @@ enum { DEPTH_MAX = 32, VARIABLES_MAX = 32, WORK_MAX = 64 << 20, ACTION_WORK = 10
 /* Enough for a loop over a record's labels, or over a list in its text. */
 enum { RECORD_WORK = 64 * ACTION_WORK, LABEL_WORK = 8 * ACTION_WORK, BYTE_WORK = 256 };
 
-#define BLANKS " \t\r\n"
-#define EMPTY  RW_STR_LIT("")
+#define BLANKS    " \t\r\n"
+#define WORD_ENDS BLANKS "|()}"
+#define NAME_ENDS WORD_ENDS ",.:=\"`"
+#define EMPTY     RW_STR_LIT("")
 
 /* The value of "$", and at first of ".". It is known by its address. */
 static const char all_labels[] = "labels";
@@ -56,7 +58,8 @@ static struct value give_up(struct interpreter *t, const char *problem)
 
 void rw_logql_allow_work(struct rw_logql_pipeline *p, int64_t bytes)
 {
-    const int64_t allowed = RECORD_WORK + (int64_t)p->n_labels * LABEL_WORK + bytes * BYTE_WORK;
+    const int64_t labels = (int64_t)(p->n_labels + p->n_skipped);
+    const int64_t allowed = RECORD_WORK + labels * LABEL_WORK + bytes * BYTE_WORK;
     p->work = rw_max(rw_min(p->work, WORK_MAX) - allowed, 0);
 }
 
@@ -106,7 +109,7 @@ static struct rw_str keep_text(struct interpreter *t, struct rw_buf *take_text)
 static struct rw_str take_name(struct interpreter *t)
 {
     const char *from = t->at;
-    while (*t->at && !strchr(BLANKS "|()},.:=\"`", *t->at))
+    while (*t->at && !strchr(NAME_ENDS, *t->at))
         t->at++;
     return rw_text_between(from, t->at);
 }
@@ -236,7 +239,7 @@ static struct value evaluate_operand(struct interpreter *t)
             give_up(t, "a string is not closed");
         return string_of(keep_text(t, &text));
     }
-    struct rw_str word = {t->at, (int32_t)strcspn(t->at, BLANKS "|()}")};
+    struct rw_str word = {t->at, (int32_t)strcspn(t->at, WORD_ENDS)};
     if (*t->at == '.' && !rw_text_is_digit(t->at[1])) {
         /* The headers of Kafka records may have dots in their names. */
         const struct rw_search_field *label =
@@ -516,6 +519,18 @@ struct rw_str rw_logql_format(struct rw_logql_pipeline *p, struct rw_str source)
     p->template_failed = false;
     const struct rw_str text = rw_template_interpret(p, source, false);
     return p->template_failed ? RW_STR_NULL : text;
+}
+
+/* Only `range` and `index` can reach a label whose name does not follow a dot. */
+void rw_logql_projection_add_template(struct rw_logql_projection *p, struct rw_str source)
+{
+    const bool has_nul = strlen(source.p) < (size_t)source.n; /* it would hide the rest */
+    p->needs_all |= has_nul || strstr(source.p, "range") || strstr(source.p, "index");
+    for (const char *at = source.p; !p->needs_all && (at = strchr(at, '.'));) {
+        at++;
+        rw_logql_projection_add(p, rw_text_between(at, at + strcspn(at, NAME_ENDS)));
+        rw_logql_projection_add(p, rw_text_between(at, at + strcspn(at, WORD_ENDS)));
+    }
 }
 
 const char *rw_logql_template_problem(struct rw_str source)
