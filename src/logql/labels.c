@@ -21,24 +21,44 @@ static int compare_names(const void *a, const void *b)
 
 void rw_logql_sort_labels(struct rw_search_field *labels, size_t n)
 {
-    qsort(labels, n, sizeof(*labels), compare_names);
+    if (n > 1)
+        qsort(labels, n, sizeof(*labels), compare_names);
+}
+
+/* Metric queries call this for every line, so plain ASCII is copied in one step. */
+static void put_quoted(struct rw_buf *out, char separator, struct rw_str text)
+{
+    if (!rw_buf_reserve(out, (size_t)text.n + 3))
+        return;
+    out->p[out->n++] = (uint8_t)separator;
+    uint8_t *to = out->p + out->n;
+    *to++ = '"';
+    for (int32_t i = 0; i < text.n; i++) {
+        const uint8_t c = (uint8_t)text.p[i];
+        if (c < ' ' || c > '~' || c == '"' || c == '\\') {
+            rw_json_quote(out, text.p, (size_t)text.n);
+            return;
+        }
+        *to++ = c;
+    }
+    *to++ = '"';
+    out->n = (size_t)(to - out->p);
 }
 
 void rw_logql_put_labels(struct rw_buf *out, const struct rw_search_field *labels, size_t n,
                          unsigned origins)
 {
     const struct rw_search_field *last = NULL;
-    rw_buf_add_u8(out, '{');
     for (const struct rw_search_field *f = labels; f < labels + n; f++) {
         if (f->value.n <= 0 || !(origins & 1u << f->origin) ||
             (last && rw_str_eq(last->name, f->name)))
             continue;
-        rw_buf_add_str(out, last ? "," : "");
-        rw_json_quote(out, f->name.p, (size_t)f->name.n);
-        rw_buf_add_u8(out, ':');
-        rw_json_quote(out, f->value.p, (size_t)f->value.n);
+        put_quoted(out, last ? ',' : '{', f->name);
+        put_quoted(out, ':', f->value);
         last = f;
     }
+    if (!last)
+        rw_buf_add_u8(out, '{');
     rw_buf_add_u8(out, '}');
 }
 
