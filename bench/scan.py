@@ -3,7 +3,8 @@
 
 ripgrep gets the options that make it answer the same question, and the counts are compared. With
 -z it reads the text compressed as one stream by the same codec; its child's time is included. The
-rows "alone" are bounds: what a scan has to do before it can look at a byte.
+rows "alone" are bounds: what a scan has to do before it can look at a byte. The row "LogQL"
+compares a metric query with the native search that does the same grouping.
 """
 
 import ctypes
@@ -49,6 +50,17 @@ class Scanner(Rollway):
         form = {"topic": topic, "no_index": 1, "query": query + " | count"}
         answer = self.call(self.select + urllib.parse.urlencode(form))
         return int(json.loads(answer.splitlines()[0])["count"])
+
+    def count_by(self, topic: str, field: str) -> dict[str, int]:
+        form = {"topic": topic, "no_index": 1, "query": f"* | stats by ({field}) count() as count"}
+        rows = map(json.loads, self.call(self.select + urllib.parse.urlencode(form)).splitlines())
+        return {row["by"].get(field) or "": row["count"] for row in rows if "count" in row}
+
+    def count_by_logql(self, topic: str, field: str) -> dict[str, int]:
+        query = f'sum by ({field}) (count_over_time({{topic="{topic}"}} | json [1d]))'
+        answer = self.call("/loki/api/v1/query?" + urllib.parse.urlencode({"query": query}))
+        return {series["metric"].get(field, ""): int(series["value"][1])
+                for series in json.loads(answer)["data"]["result"]}
 
 
 def read_segments(partition: Path) -> None:
@@ -130,6 +142,16 @@ def compare_bounds(broker: Scanner) -> None:
         report(f"a missing word; {codec}", ms["scan"], step + " alone", ms[step])
 
 
+def compare_logql(broker: Scanner) -> None:
+    """Without compression, which would add the same time to both and so lower the ratio."""
+    logql = partial(broker.count_by_logql, "none", "host")
+    native = partial(broker.count_by, "none", "host")
+    assert logql() == native()
+    ms = medians_ms(options.rounds,
+                    {"logql": (broker.seconds, logql), "native": (broker.seconds, native)})
+    report("LogQL count by a JSON field; none", ms["logql"], "native search", ms["native"])
+
+
 def compare() -> None:
     text = Path(here("lines.jsonl"))
     write_lines(text, options.lines)
@@ -144,6 +166,7 @@ def compare() -> None:
             broker.fill(codec, text)
         compare_queries(broker, files)
         compare_bounds(broker)
+        compare_logql(broker)
 
 
 begin(new_parser("build-bench", lines=1_500_000, rounds=5))
