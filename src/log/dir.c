@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/create.h"
 #include "log/dir_lock.h"
 #include "log/inventory.h"
 #include "log/path.h"
@@ -29,7 +30,13 @@ struct rw_log_dir {
     struct rw_mutex *mutex;
     struct rw_offset_table checkpoints[RW_CHECKPOINT_HIGH_WATERMARK + 1]; /* [L] */
     uint64_t generation;                                                  /* [L] */
+    struct rw_dir_syncs syncs;
 };
+
+struct rw_dir_syncs *rw_log_dir_syncs(struct rw_log_dir *d)
+{
+    return &d->syncs;
+}
 
 /* ---- checkpoints ---- */
 

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/create.h"
 #include "log/descriptors.h"
 #include "log/file_budget.h"
 #include "log/sync_point.h"
@@ -178,26 +179,6 @@ static int ensure_dir(struct rw_log *log)
     return ops->mkdir(log->env->vfs, log->dir);
 }
 
-/* Once for all that an open put into the directory that it made. And its entry in the parent: a log
- * must not vanish with its records. An earlier open may have made the directory and then failed or
- * been killed, so this is due as long as the log is empty. */
-static int sync_new_dir(struct rw_log *log)
-{
-    const struct rw_vfs_ops *ops = log->env->vfs->ops;
-    struct rw_path parent;
-    int rc = rw_log_sync_manifest(log);
-    if (!rc && log->manifest_file.is_dirty && log->is_new)
-        rc = RW_E_FULL; /* a log without records waits for room, as it does for its other files */
-    if (!rc)
-        rc = rw_path_parent(&parent, log->dir);
-    if (!rc)
-        rc = ops->sync_dir(log->env->vfs, log->dir);
-    if (!rc)
-        rc = ops->sync_dir(log->env->vfs, parent.s);
-    log->is_new = false;
-    return rc;
-}
-
 static int load_topic_id(struct rw_log *log, struct rw_uuid want)
 {
     int rc = rw_partition_meta_load(log->env, log->dir, &log->topic_id);
@@ -228,9 +209,12 @@ static void note_closed(struct rw_log *log, bool as_closed)
 }
 
 static int open_once(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
-                     const struct rw_log_open_args *args, size_t idle_files_max,
-                     struct rw_log **ret_log)
+                     const struct rw_log_open_args *args, const struct rw_log_hints *hints,
+                     size_t idle_files_max, struct rw_log **ret_log)
 {
+    if (config->segment_bytes < RW_BATCH_HEADER_SIZE || config->segment_bytes > INT32_MAX ||
+        config->index_bytes_max < RW_TIME_ENTRY_SIZE || config->index_interval_bytes < 0)
+        return RW_E_INVAL;
     struct rw_log *log;
     int rc = log_new(env, dir, config, args, &log);
     if (rc)
@@ -239,13 +223,15 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
     rc = rw_file_cache_new(env, dir, idle_files_max, &log->files);
     if (!rc)
         rc = ensure_dir(log);
+    const uint64_t syncs_before = atomic_load(&hints->parent_syncs->started);
     if (!rc)
         rc = load_topic_id(log, args->topic_id);
     if (!rc)
         rc = rw_log_load(log, args);
     const bool as_closed = args->clean || log->is_new;
     if (!rc && !log->read_only)
-        rc = rw_log_bytes(log) == 0 ? sync_new_dir(log) : rw_log_sync_manifest(log);
+        rc = rw_log_bytes(log) == 0 ? rw_log_finish_creation(log, hints, syncs_before)
+                                    : rw_log_sync_manifest(log);
     if (rc) {
         log_free(log);
         return rc;
@@ -263,17 +249,22 @@ int rw_log_open(const struct rw_env *env, const char *dir, const struct rw_log_c
     return rw_log_open_keeping(env, dir, config, args, RW_IDLE_FILES_MAX, ret_log);
 }
 
+int rw_log_open_hinted(const struct rw_env *env, const char *dir,
+                       const struct rw_log_config *config, const struct rw_log_open_args *args,
+                       const struct rw_log_hints *hints, struct rw_log **ret_log)
+{
+    return open_once(env, dir, config, args, hints, RW_IDLE_FILES_MAX, ret_log);
+}
+
 int rw_log_open_keeping(const struct rw_env *env, const char *dir,
                         const struct rw_log_config *config, const struct rw_log_open_args *args,
                         size_t idle_files_max, struct rw_log **ret_log)
 {
-    if (config->segment_bytes < RW_BATCH_HEADER_SIZE || config->segment_bytes > INT32_MAX ||
-        config->index_bytes_max < RW_TIME_ENTRY_SIZE || config->index_interval_bytes < 0)
-        return RW_E_INVAL;
-    int rc = open_once(env, dir, config, args, idle_files_max, ret_log);
+    const struct rw_log_hints none = {.parent_syncs = &(struct rw_dir_syncs){0}};
+    int rc = open_once(env, dir, config, args, &none, idle_files_max, ret_log);
     /* Beside a writer a segment may be gone between the look at the directory and its opening. */
     for (int i = 0; i < OPEN_TRIES && args->read_only && rc == RW_E_NOT_FOUND; i++)
-        rc = open_once(env, dir, config, args, idle_files_max, ret_log);
+        rc = open_once(env, dir, config, args, &none, idle_files_max, ret_log);
     return rc;
 }
 

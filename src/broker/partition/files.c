@@ -198,7 +198,10 @@ static void begin_open(struct rw_partition *p)
     }
     rw_idle_count_opening(p);
     RW_TELL_LISTENERS(p, working);
-    rw_partition_submit(p, RW_JOB_SYNC, rw_partition_open_work, open_done);
+    rw_partition_submit(p, RW_JOB_SYNC,
+                        p->part.leader_epoch == 0 ? rw_partition_open_in_epoch_zero_work
+                                                  : rw_partition_open_work,
+                        open_done);
 }
 
 /* ---- close, to rest ---- */

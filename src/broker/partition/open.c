@@ -2,6 +2,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "broker/partition/cold.h"
+#include "log/create.h"
 #include "log/judge.h"
 #include "log/reopen.h"
 #include "log/segment.h"
@@ -104,7 +105,7 @@ static void delete_expired(const struct rw_partition *p)
                 rw_kv_code("result", rc));
 }
 
-static void try_open(struct rw_partition *p)
+static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
 {
     const struct rw_store *store = p->shard->broker->store;
     p->work.has_former =
@@ -128,9 +129,11 @@ static void try_open(struct rw_partition *p)
         .topic_id = p->topic_id,
         .topic_name = p->topic,
     };
+    const struct rw_log_hints hints = {rw_log_dir_syncs(store->dir), is_in_epoch_zero};
     p->work.code = rw_partition_cold_read(p, &args.start_offset);
     if (p->work.code == RW_OK)
-        p->work.code = rw_log_open(p->shard->env, p->dir, &p->work.config, &args, &p->work.log);
+        p->work.code =
+            rw_log_open_hinted(p->shard->env, p->dir, &p->work.config, &args, &hints, &p->work.log);
     if (p->work.code == RW_E_INVAL &&
         rw_log_dir_topic_id(p->shard->env, p->dir, &p->work.other_id) == RW_E_IO)
         p->work.code = RW_E_IO;
@@ -162,10 +165,19 @@ static void try_open(struct rw_partition *p)
 }
 
 /* Only an open log can be trimmed, so one that has records may use the reserve. */
+static void open_log(struct rw_partition *p, bool is_in_epoch_zero)
+{
+    do
+        try_open(p, is_in_epoch_zero);
+    while (!p->found.is_new && rw_reserve_spend_on_partition(p->shard->env, p->dir, p->work.code));
+}
+
 void rw_partition_open_work(struct rw_job *job)
 {
-    struct rw_partition *p = rw_partition_of_job(job);
-    do
-        try_open(p);
-    while (!p->found.is_new && rw_reserve_spend_on_partition(p->shard->env, p->dir, p->work.code));
+    open_log(rw_partition_of_job(job), false);
+}
+
+void rw_partition_open_in_epoch_zero_work(struct rw_job *job)
+{
+    open_log(rw_partition_of_job(job), true);
 }
