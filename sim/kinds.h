@@ -41,6 +41,8 @@ enum rw_sim_kind {
     RW_SIM_REGISTRY,
     /* More shards and workers. (cluster/node.c) */
     RW_SIM_MANY_CORES,
+    /* Partitions alternate between the journal and their own syncs. (cluster/switching.c) */
+    RW_SIM_SWITCHING,
     RW_SIM_KINDS
 };
 

@@ -16,7 +16,7 @@ world = declare_dependency(link_with: world_lib, dependencies: sim,
 simulator_lib = static_library('rw_simulator',
   'plan.c',
   'cluster/settings.c', 'cluster/node.c', 'cluster/faults.c', 'cluster/ambush.c',
-  'cluster/outage.c', 'cluster/lies.c', 'cluster/damage.c', 'cluster/decay.c', 'cluster/metadata_rot.c', 'cluster/sickness.c', 'cluster/bucket.c',
+  'cluster/outage.c', 'cluster/lies.c', 'cluster/damage.c', 'cluster/decay.c', 'cluster/metadata_rot.c', 'cluster/sickness.c', 'cluster/bucket.c', 'cluster/switching.c',
   'checks/cold.c', 'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/resume.c', 'checks/journal.c', 'checks/settled.c',
   'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c', 'clients/browser.c',
   'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c', 'clients/schemas.c',
@@ -24,10 +24,10 @@ simulator_lib = static_library('rw_simulator',
   dependencies: [sim, broker])
 # The codecs are linked in, so that their memory goes with a node that crashes too.
 codecs = '-Wl,--whole-archive,-l:libzstd.a,-l:liblz4.a,-l:libdeflate.a,--no-whole-archive'
-# What checks/ steps into.
+# What checks/ and cluster/switching.c step into.
 watched = ['-Wl,--wrap=rw_partition_remove,--wrap=rw_decide_alter_partition,--wrap=rw_resume_store',
   '-Wl,--wrap=rw_log_roll,--wrap=rw_log_roll_at,--wrap=rw_log_roll_with_reserve',
-  '-Wl,--wrap=rw_journal_file_recycle,--wrap=rw_journal_file_delete',
+  '-Wl,--wrap=rw_journal_file_recycle,--wrap=rw_journal_file_delete,--wrap=rw_journal_note_append,--wrap=rw_sync_rounds_preferred',
   '-Wl,--wrap=rw_log_save_aborted_of,--wrap=rw_log_check_range,--wrap=rw_gather_write']
 simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker],
   link_args: [watched, '-Wl,--wrap=rw_share_acquire', codecs])

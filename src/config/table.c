@@ -464,7 +464,7 @@ static const struct rw_config_key table[] = {
     {"num.io.threads", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_NODE, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "8", RANGE(1, INT32_MAX), BROKER(io_threads),
      .doc = "Number of concurrent syncs, and of concurrent blocking disk reads. If unset: one of "
-            "each per core, but at least 16 syncs and 4 reads."},
+            "each per core, but at least 64 syncs and 4 reads."},
 
     /* diagnostics */
     {"rollway.backlog.check.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_MONITORING,

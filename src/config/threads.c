@@ -20,7 +20,7 @@
 enum {
     CORES_UNLESS_GRANTED = 2,
     /* These wait for the disk, not for a core. */
-    SYNC_THREADS_MIN = 16,
+    SYNC_THREADS_MIN = 64,
     READ_THREADS_MIN = 4,
     RECOVERY_THREADS_MIN = 16,
     FRONT_SHARD_BUDGET_BYTES = 128 << 20 /* each has buffers and a copy of the metadata */

@@ -27,7 +27,7 @@ def _():
 
 @scenario("syncs that wait for a descriptor hold up no others")
 def _():
-    b = Broker(*ONE_SHARD)
+    b = Broker(*ONE_SHARD, "num.io.threads=16")
     c = b.client()
     c.create("ready", flush_messages="1")
     same(("NONE", 0), c.produce("ready", 0, batch([b"x"])))  # its directory is synced

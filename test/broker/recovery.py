@@ -93,6 +93,7 @@ def _():
         same("NONE", b.produce("t", 0, one)[0])
     until(lambda: os.path.exists(b.data + "/t-0/.rollway-resume") and resume_offset() > 398,
           "no resume point is stored")
+    until(lambda: not glob.glob(b.data + "/rollway-journal-*"), "the journal stays")
     b.restart(signal.SIGKILL)
     same(405, b.end("t"))
     assert bytes_read(b.process.pid) < 400 * len(plain) / 20, bytes_read(b.process.pid)

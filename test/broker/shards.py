@@ -19,9 +19,9 @@ SETTINGS = ("offsets.topic.num.partitions=3", "transaction.state.log.num.partiti
             "rollway.search.default=off", *(key + "=3600000" for key in NEVER))
 NAMES = ("a", "b", "c")  # of groups and transactions; one in each partition of their topics
 WIDE = 64
-# Sixteen of these in each partition put 32 MB into the two files of the journal. No log gets a
+# Sixty of these in each partition put 30 MB into the two files of the journal. No log gets a
 # resume point, which would prove that the disk had what take_from_logs() takes.
-LARGE = batch([b"x" * 31000])
+LARGE = batch([b"x" * 7900])  # larger ones may bypass the journal
 
 
 class Store:
@@ -149,7 +149,7 @@ def _(before, after):
 
     # A journal that is not erased is given up after 30 s, which filling it may take on a busy
     # machine. Nothing may be lost then either.
-    assert any(map(has_restored_all_topics, (16, 1, 1, 1, 1))), "the journal is not used"
+    assert any(map(has_restored_all_topics, (60, 1, 1, 1, 1))), "the journal is not used"
 
 
 @scenario("a broker stops cleanly while the schema registry waits for another shard's closed log")

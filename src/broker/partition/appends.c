@@ -15,9 +15,6 @@
 #include "log/descriptors.h"
 
 #define TOGETHER 64
-#define SMALL_BYTES                                                                                \
-    (32 << 10) /* of one write: copying more costs more than a shared sync saves                   \
-                */
 
 static size_t take_some(struct rw_partition *p, struct rw_append **ret_appends)
 {
@@ -97,10 +94,9 @@ static size_t append_some(struct rw_partition *p, struct rw_append *const *appen
     for (size_t i = 0; i < n; i++) {
         if (appends[i]->code == RW_E_FULL || (appends[i]->code == RW_E_LIMIT && !shortage))
             shortage = appends[i]->code;
-        bytes += appends[i]->n;
+        bytes += appends[i]->code ? 0 : appends[i]->n;
     }
-    if (bytes > SMALL_BYTES && !p->is_internal)
-        keep_out_of_journal(p);
+    rw_journal_note_append(p, bytes);
     note_written(p, shortage, false);
     return n;
 }
@@ -193,8 +189,9 @@ int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
     return rc;
 }
 
-void rw_partition_copied_directly(struct rw_partition *p, int code, bool has_markers)
+void rw_partition_copied_directly(struct rw_partition *p, size_t n, int code, bool has_markers)
 {
+    rw_journal_note_append(p, n);
     keep_out_of_journal(p);
     note_written(p, code, has_markers);
 }
@@ -206,7 +203,8 @@ int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, struct
     RW_ASSERT(p->part.role == RW_PART_FOLLOWER && !rw_partition_log_error(p));
     rw_direct_spare_pages(p, n);
     const int rc = rw_log_append(p->log, batches, n, &args, &info);
-    if (n > SMALL_BYTES || kinds.has_gaps) /* the journal can only continue a log */
+    rw_journal_note_append(p, n);
+    if (kinds.has_gaps) /* the journal can only continue a log */
         keep_out_of_journal(p);
     note_written(p, rc, kinds.has_markers);
     return rc;

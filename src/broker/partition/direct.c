@@ -62,11 +62,12 @@ static void append_ended(struct rw_partition_job *job)
     struct rw_direct *d = direct_of(job);
     struct rw_partition *p = d->job.partition;
     const bool has_markers = d->has_markers;
+    const size_t n = d->append.n;
     p->direct = NULL;
     p->direct_code = d->code;
     keep_spare(p->shard->partitions, d);
     if (!rw_partition_is_leaving(p)) {
-        rw_partition_copied_directly(p, p->direct_code, has_markers);
+        rw_partition_copied_directly(p, n, p->direct_code, has_markers);
         rw_partition_wake_for_log(p);
     }
 }

@@ -1,7 +1,6 @@
 /*
  * Makes appends durable by group commit. While a sync runs on a worker, further requests only set a
- * flag. The next sync is submitted before the waiters of the last are woken, so the disk stays
- * busy.
+ * flag. A partition's syncs start in the broker's rounds (sync_rounds.h).
  *
  * Invariant: a failed sync is never retried, because a second fsync would report success for lost
  * pages; the log goes offline. A sync that could not even start, for lack of descriptors or memory,
@@ -10,9 +9,11 @@
 #include "broker/partition/flusher.h"
 
 #include "base/assert.h"
+#include "base/order.h"
 #include "broker/connection/conn.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/store.h"
+#include "broker/partition/sync_rounds.h"
 
 #define AGAIN_US   (100 * 1000)
 #define TELL_EVERY 100
@@ -20,6 +21,7 @@
 static void sync_work(struct rw_job *job)
 {
     struct rw_flusher *f = RW_CONTAINER(job, struct rw_flusher, job);
+    f->bytes.syncing = atomic_load(&f->bytes.appended);
     f->code = rw_log_flush_now(f->log, &f->durable);
     f->ended_us = rw_mono_us(f->shard->env->clock);
 }
@@ -27,9 +29,13 @@ static void sync_work(struct rw_job *job)
 static void sync_begin(struct rw_flusher *f)
 {
     f->wanted = false;
+    f->wanted_end = 0;
     f->running = true;
     f->began_us = rw_mono_us(f->shard->env->clock);
-    rw_shard_submit(f->shard, RW_JOB_SYNC, &f->job);
+    if (f->rounds)
+        rw_sync_rounds_join(f);
+    else
+        rw_shard_submit(f->shard, RW_JOB_SYNC, &f->job);
 }
 
 static bool may_go_on(const struct rw_flusher *f)
@@ -49,9 +55,11 @@ static void sync_finished(struct rw_flusher *f)
         rw_metric_add(f->shard->metrics, RW_METRIC_FLUSH_ERRORS, 1);
         rw_flusher_cancel(f);
         f->failed = true;
-    } else if (f->wanted) {
+    } else if (f->wanted || f->wanted_end > durable) {
         rw_list_remove(&f->link);
         sync_begin(f);
+        if (f->rounds) /* before the waiters are woken, so that the disk stays busy */
+            rw_sync_rounds_submit_due(f->rounds, f->shard);
     }
     f->flushed(f, code, durable);
 }
@@ -68,6 +76,11 @@ static void sync_retry(struct rw_timer *t)
 static void sync_done(struct rw_job *job)
 {
     struct rw_flusher *f = RW_CONTAINER(job, struct rw_flusher, job);
+    const int64_t gained = rw_max(f->bytes.syncing - f->bytes.durable, 0);
+    f->bytes.synced = f->bytes.syncing;
+    f->bytes.durable += gained;
+    if (f->rounds)
+        rw_sync_rounds_leave(f, gained);
     if (!f->code || !may_go_on(f)) {
         sync_finished(f);
         return;
@@ -87,6 +100,7 @@ void rw_flusher_init(struct rw_flusher *f, struct rw_shard *s, struct rw_log *lo
     f->job.done = sync_done;
     f->again.fire = sync_retry;
     rw_list_init(&f->link);
+    rw_list_init(&f->round.link);
 }
 
 void rw_flusher_request(struct rw_flusher *f)
@@ -99,6 +113,14 @@ void rw_flusher_request(struct rw_flusher *f)
         rw_list_push(&f->shard->flushes_due, &f->link);
 }
 
+void rw_flusher_request_below(struct rw_flusher *f, int64_t end)
+{
+    if (f->running)
+        f->wanted_end = end;
+    else
+        rw_flusher_request(f);
+}
+
 bool rw_flusher_idle(const struct rw_flusher *f)
 {
     return !f->running && !f->wanted;
@@ -107,6 +129,7 @@ bool rw_flusher_idle(const struct rw_flusher *f)
 void rw_flusher_cancel(struct rw_flusher *f)
 {
     f->wanted = false;
+    f->wanted_end = 0;
     f->canceled = true;
     rw_list_remove(&f->link);
 }

@@ -2,6 +2,7 @@
 #include "broker/partition/journal_private.h"
 
 #include "base/mem.h"
+#include "broker/partition/sync_rounds.h"
 
 enum { REMOVE_AGAIN_US = 50000 };
 
@@ -47,19 +48,17 @@ static bool is_sync_overdue(const struct rw_partition *p)
                    rw_slow_sync_delay_us(&p->shard->broker->store->vitals.ended, now_us);
 }
 
-/* A log that syncs alone would only be written twice. */
-static bool should_use_journal(struct rw_journal_shard *js, const struct rw_partition *p)
+static bool can_use_journal(const struct rw_journal_shard *js, const struct rw_partition *p)
 {
-    struct rw_journal *j = js->journal;
-    if (!js->is_running || rw_journal_is_refusing(js) || !p->log || rw_partition_log_error(p) ||
-        is_sync_overdue(p))
-        return false;
-    if (atomic_load(&j->is_needed))
-        return true;
-    if (atomic_load(&j->syncing_alone) <= p->journal.syncs_alone)
-        return false;
-    atomic_store(&j->is_needed, true);
-    return true;
+    return p->part.durable >= p->journal.alone_until && js->is_running &&
+           !rw_journal_is_refusing(js) && p->log && !rw_partition_log_error(p) &&
+           !is_sync_overdue(p);
+}
+
+/* Whether other partitions need syncs too, or have of late. */
+static bool has_company(struct rw_journal *j, const struct rw_partition *p)
+{
+    return atomic_load(&j->is_needed) || atomic_load(&j->syncing_alone) > p->journal.syncs_alone;
 }
 
 static void note_syncing_alone(struct rw_partition *p, bool syncs_alone)
@@ -69,17 +68,36 @@ static void note_syncing_alone(struct rw_partition *p, bool syncs_alone)
     p->journal.syncs_alone = syncs_alone;
 }
 
+void rw_journal_note_append(struct rw_partition *p, size_t n)
+{
+    struct rw_flusher *f = &p->flusher;
+    const int64_t bytes = (int64_t)n,
+                  appended = atomic_fetch_add(&f->bytes.appended, bytes) + bytes;
+    p->journal.backlog = rw_sync_backlog(p->journal.backlog, bytes, appended - f->bytes.durable);
+    rw_sync_rounds_note_append(f, bytes);
+}
+
 void rw_partition_request_sync(struct rw_partition *p)
 {
     struct rw_journal_shard *js = rw_journal_of(p->shard);
-    const bool is_small = p->part.durable >= p->journal.alone_until;
-    if (!is_small || !should_use_journal(js, p)) {
-        note_syncing_alone(p, is_small && !rw_partition_is_leaving(p));
-        rw_flusher_request(&p->flusher);
-    } else if (rw_list_empty(&p->journal.queue)) {
-        /* One that is in the running round asks again when that ends. */
-        rw_list_push(&js->waiting, &p->journal.queue);
+    const bool is_alone = !has_company(js->journal, p);
+    /* Commits must not wait for a round of bulk syncs. */
+    const enum rw_sync_target preferred =
+        p->is_internal && !is_alone ? RW_SYNC_JOURNAL : rw_sync_rounds_preferred(p->flusher.rounds);
+    if (!can_use_journal(js, p) ||
+        rw_sync_choose(preferred, p->journal.backlog, is_alone) == RW_SYNC_LOG) {
+        note_syncing_alone(p, !rw_partition_is_leaving(p));
+        rw_flusher_request_below(&p->flusher, p->part.end);
+        return;
     }
+    if (!is_alone && !atomic_load(&js->journal->is_needed))
+        atomic_store(&js->journal->is_needed, true);
+    /* One that is in the running round asks again when that ends. */
+    if (rw_list_empty(&p->journal.queue))
+        rw_list_push(&js->waiting, &p->journal.queue);
+    if (rw_flusher_idle(&p->flusher) &&
+        rw_sync_is_writeback_due(p->flusher.bytes.durable - p->flusher.bytes.synced))
+        rw_flusher_request(&p->flusher);
 }
 
 /* ---- leaving ---- */

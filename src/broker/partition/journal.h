@@ -1,5 +1,5 @@
 /*
- * One sync for the small appends of many partitions, on all shards
+ * One sync for the appends of many partitions, on all shards
  * (docs/internals/design/storage.md).
  *
  * A round copies new batches into a file and syncs only that. There are two files, which take
@@ -34,6 +34,8 @@ void rw_journal_start(struct rw_shard *s);
 /* Before the partitions retire. Nothing that the shard has written is erased from then on. */
 void rw_journal_stop(struct rw_shard *s);
 
+/* Counts an append of so many bytes in the backlog. Call it before requesting their sync. */
+void rw_journal_note_append(struct rw_partition *p, size_t n);
 /* Moves part.durable to the end of the log soon, by the journal or by the partition's flusher. */
 void rw_partition_request_sync(struct rw_partition *p);
 /* A sync of the partition's flusher has ended, or has failed. */

@@ -73,7 +73,7 @@ struct rw_journal_shard {
 struct rw_journal {
     const struct rw_env *env;
     struct rw_mutex *mutex;
-    atomic_int syncing_alone; /* partitions that wait for a small sync of their own */
+    atomic_int syncing_alone; /* partitions that wait for a sync of their own */
     atomic_bool is_needed;    /* several partitions have wanted a sync at one time, of late */
     atomic_bool is_refusing;  /* [L] to change. The current generation can take no more */
     _Atomic int64_t paused_until_us;

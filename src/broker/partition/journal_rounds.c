@@ -8,7 +8,9 @@
  */
 #include "broker/partition/journal_private.h"
 
+#include "base/order.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/sync_rounds.h"
 
 enum { PAUSE_AFTER_FAILURE_US = 60000000 };
 
@@ -101,6 +103,7 @@ static bool copy_batches(struct rw_journal_file *file, struct rw_link *rounds)
     RW_LIST_EACH (round, rounds)
         RW_LIST_EACH (it, &queued_round(round)->in_round) {
             struct rw_partition *p = queued_partition(it);
+            p->journal.end_bytes = atomic_load(&p->flusher.bytes.appended);
             is_full |= rw_journal_file_add(file, p->log, p->index, p->journal.begin,
                                            &p->journal.end) == RW_E_TOO_BIG;
         }
@@ -130,12 +133,17 @@ static void write_rounds(struct rw_job *job)
         enter_generation(queued_round(it), generation);
     rw_journal_unlock(j);
 
+    const int64_t began_us = rw_mono_us(j->env->clock);
     const bool is_full = !had_failed && copy_batches(&g->file, &rounds);
+    const int64_t bytes = (int64_t)g->file.entries.n;
     const int code = had_failed ? RW_E_OFFLINE : rw_journal_file_sync(&g->file);
     if (code && !had_failed)
         pause_after_failure(j, &g->file, code);
 
     const int64_t now_us = rw_mono_us(j->env->clock);
+    if (code == RW_OK)
+        rw_sync_rounds_note_journal(own->shard->broker->store->sync_rounds,
+                                    (struct rw_sync_round){bytes, now_us - began_us});
     rw_journal_lock(j);
     g->bytes = g->file.end;
     g->has_failed = code != RW_OK;
@@ -164,6 +172,8 @@ static void note_entries(struct rw_journal_shard *js, struct rw_partition *p)
     p->journal.generation = js->round.generation;
     if (js->round.code)
         p->journal.end = p->journal.begin;
+    if (p->journal.end > p->journal.begin)
+        p->flusher.bytes.durable = rw_max(p->flusher.bytes.durable, p->journal.end_bytes);
     if (rw_partition_is_leaving(p))
         rw_journal_note_deleted(p);
     else if (p->journal.end > p->journal.begin)

@@ -368,6 +368,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     rw_partition_release_memo(p);
     rw_log_use_pool(p->log, &p->shard->broker->store->pool);
     rw_flusher_init(&p->flusher, p->shard, p->log, flushed);
+    p->flusher.rounds = p->shard->broker->store->sync_rounds;
     p->flush_timer.fire = flush_due;
     p->synced_to = found.durable;
     p->found.is_new = false;

@@ -8,6 +8,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/mem.h"
+#include "broker/partition/sync_rounds.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
@@ -128,6 +129,7 @@ int rw_partitions_new(struct rw_shard *s)
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         rw_list_init(lists[i]);
     rw_journal_start(s);
+    rw_sync_rounds_start(s->broker->store->sync_rounds, s);
     s->partitions = ps;
     rw_disk_pressure_start(&ps->disk, s);
     return RW_OK;
@@ -428,6 +430,7 @@ void rw_partitions_stop_end(struct rw_partitions *ps)
     rw_map_deinit(&ps->memos);
     rw_map_deinit(&ps->txn_questions);
     rw_precheck_deinit(&ps->precheck);
+    rw_sync_rounds_stop(s->broker->store->sync_rounds, s);
     s->partitions = NULL;
     rw_free(ps);
     stopped(s);

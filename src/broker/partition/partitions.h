@@ -121,6 +121,8 @@ struct rw_partition {
         struct rw_link queue;
         struct rw_journal_member in[2];
         int64_t begin, end;  /* of what its last round has copied */
+        int64_t end_bytes;   /* flusher.bytes.appended when that round copied */
+        int64_t backlog;     /* moving average of the bytes that await durability */
         int64_t alone_until; /* below lies what the log must sync itself */
         uint64_t generation; /* the last that got some of it */
         uint64_t saved_id;   /* of the file with its entries, after its log has failed; or 0 */

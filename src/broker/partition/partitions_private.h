@@ -96,7 +96,7 @@ void rw_partition_wake_all(struct rw_partition *p);
 /* The batches in `appends` are written in the next round of messages. */
 void rw_partition_write_soon(struct rw_partition *p);
 /* An append of direct.c has ended with this code. */
-void rw_partition_copied_directly(struct rw_partition *p, int code, bool has_markers);
+void rw_partition_copied_directly(struct rw_partition *p, size_t n, int code, bool has_markers);
 
 /* ---- direct.c, tails.c ---- */
 

@@ -6,6 +6,7 @@
 #include "config/memory.h"
 #include "broker/partition/journal.h"
 #include "broker/partition/journal_file.h"
+#include "broker/partition/sync_rounds.h"
 
 void rw_store_unclean(struct rw_store *store)
 {
@@ -19,6 +20,7 @@ static void store_free(struct rw_store *store)
     rw_free(store->finals);
     rw_free(store->tidy);
     rw_summaries_free(store->summaries);
+    rw_sync_rounds_free(store->sync_rounds);
     rw_journal_free(store->journal);
     rw_journal_recovery_free(store->journal_recovery);
     store->broker->store = NULL;
@@ -54,8 +56,10 @@ static int load_dir(struct rw_store *store, struct rw_err *ret_err)
     struct rw_broker *b = store->broker;
     const char *path = rw_log_dir_path(store->dir);
     store->journal = rw_journal_new(b);
-    int rc = store->journal ? rw_summaries_load(b->env, path, b->n_shards, &store->summaries)
-                            : RW_E_NOMEM;
+    store->sync_rounds = rw_sync_rounds_new(b);
+    int rc = store->journal && store->sync_rounds
+                 ? rw_summaries_load(b->env, path, b->n_shards, &store->summaries)
+                 : RW_E_NOMEM;
     if (rc)
         return rw_err_set(ret_err, rc, "out of memory");
     rc = rw_journal_recovery_load(b->env, path, b->n_shards, &store->journal_recovery);

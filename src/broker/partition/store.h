@@ -48,6 +48,7 @@ struct rw_store {
     _Atomic int64_t isolated_us;    /* since when no other node has answered; else 0 */
     struct rw_summaries *summaries; /* as they were found; read by every shard's start */
     struct rw_log_pool pool;
+    struct rw_sync_rounds *sync_rounds;
     struct rw_journal *journal;
     struct rw_journal_recovery *journal_recovery; /* each shard holds it during its start */
     /* bits by enum rw_checkpoint: partitions moved since the file was written */
