@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """The choice between the journal and a log's own sync: sync_policy.py ROLLWAY. Speaks TAP."""
 
+import contextlib
 import glob
+import os
 
-from kit import Broker, main, same, scenario, until
+from kit import Broker, here, main, same, scenario, until
 from kit.ailments import HANG, SYNCS, ailing, take
 from kit.kwire import batch
+from kit.power import Power
 from kit.requests import Connection, produce_request
 
 DEFAULT_BATCH = batch([b"x" * 16000])
@@ -45,6 +48,26 @@ def _():
         same(1, b.offset("t")[1])
     row = waiting.answers("Produce", 8, 1)[0]["responses"][0]["partition_responses"][0]
     same((0, 1), (row["error_code"], row["base_offset"]))
+
+
+@scenario("power cuts lose nothing while partitions alternate between the journal and their logs")
+def _():
+    b = Broker(data=here("data"), start=False)
+    os.mkdir(b.data)
+    batches = [LARGE_BATCH] + [DEFAULT_BATCH] * 20 + [batch([b"x"])] * 10
+    end = 0
+    with contextlib.closing(Power([b])) as power:
+        b.start()
+        b.create("t", 3)
+        for writes in (31, 32, 45):  # ending in each of the three sizes
+            with ailing(b, SYNCS, take(20), [f"{os.path.realpath(b.data)}/t-0/{0:020}.log"]):
+                for one in (batches * 2)[:writes]:
+                    same([("NONE", end)] * 3, b.produce_all("t", dict.fromkeys(range(3), one)))
+                    end += 1
+            power.cut()
+            b.start()
+            for partition in range(3):
+                same(list(range(end)), [r.offset for r in b.read("t", partition)])
 
 
 main()
