@@ -21,9 +21,10 @@ PAGES = ("docs/reference/performance.md", "docs/operations/production.md", "READ
          "bench/goals.md")
 BLOCK = re.compile(r"(<!-- figures: ([\w-]+) -->\n).*?(<!-- end -->)", re.S)
 # Closer than this, neither is called ahead. A ratio of speeds has moved so far between two runs
-# at one commit; sizes hardly move.
+# at one commit; sizes, and shares of a modelled volume, hardly move.
 LEVEL, LEVEL_OF_SIZES = 1.3, 1.05
-SIZES = ("bytes", "MB", "MiB")
+SHARE = "of the bandwidth"
+SIZES = ("bytes", "MB", "MiB", SHARE)
 
 Result = dict[str, Any]
 Rounds = Sequence[float]  # includes the lowest and the highest round; empty if they are unknown
@@ -40,7 +41,7 @@ class Row(NamedTuple):
     spans: Sequence[Rounds] = ((), ())  # of ours and of theirs
 
     def lead_at(self, ratio: float) -> float:
-        return ratio if "/" in self.unit else 1 / ratio
+        return ratio if "/" in self.unit or self.unit == SHARE else 1 / ratio
 
     def lead(self) -> float:
         """How many times better ours is: below 1 the peer is ahead."""
@@ -53,7 +54,7 @@ class Row(NamedTuple):
 
 
 # For each name of a figure: its unit, and what it adds to the name of the case. More is better
-# exactly where the unit has a slash.
+# exactly where the unit has a slash, or is SHARE.
 FIGURES = {
     "mb": ("MB", "memory"), "gb_per_s": ("GB/s", ""), "gb_per_cpu_s": ("GB/processor s", "cost"),
     "p50_us": ("µs", "median latency"), "p99_ms": ("ms", "p99 latency"), "ms": ("ms", ""),
@@ -68,6 +69,10 @@ FIGURES = {
     "cpu_s_a_gb": ("s", "processor time for a GB"),
     "mb_per_s": ("MB/s", ""), "written_mb": ("MB", "written"),
     "records_per_cpu_s": ("records/processor s", ""),
+    "produce_mb_per_s": ("MB/s", "produce"), "produce_cpu_s": ("s", "CPU time per GB produced"),
+    "consume_mb_per_s": ("MB/s", "consume"), "consume_cpu_s": ("s", "CPU time per GB consumed"),
+    "share": (SHARE, "throughput"), "amplification": ("bytes", "written per stored byte"),
+    "writes_per_mb": ("", "writes per stored MB"),
 }
 
 
@@ -220,12 +225,21 @@ def stores_by_case(results: list[Result]) -> dict[str, list[Row]]:
 READERS = {
     "cluster": cluster, "broker": producer, "groups": groups, "compaction": compaction,
     "failover": cluster, "security": security, "grpc": grpc,
+    "kafka-tools": cluster, "volume": cluster,
     "search": search, "indexing": search, "scan": scan, "logger-peers": logger, "stores": stores,
 }
 # The measurement, its row, and the row's title in the README.
 HEADLINES = (
     ("cluster", "three idle nodes, the largest: memory", "memory of an idle node"),
-    ("cluster", "large batches", "large batches, 3 replicas on one disk (only Rollway syncs)"),
+    ("kafka-tools", "12 partitions: produce",
+     "`kafka-producer-perf-test` with its defaults, 12 partitions, 3 replicas on one disk "
+     "(only Rollway syncs)"),
+    ("kafka-tools", "1 partition: produce", "the same, 1 partition"),
+    ("kafka-tools", "12 partitions: consume", "`kafka-consumer-perf-test`, 12 partitions"),
+    ("volume", "ext4, 12 partitions: throughput",
+     "the default Java producer on a model of AWS gp3 volumes, ext4, 12 partitions "
+     "(only Rollway syncs)"),
+    ("volume", "ext4, 1 partition: throughput", "the same volumes, 1 partition"),
     ("cluster", "one small record outstanding: median latency",
      "median latency of one small write, 3 replicas (only Rollway syncs)"),
     ("cluster", "end to end: p99 latency",
@@ -235,7 +249,6 @@ HEADLINES = (
      "(both with a session of 4.5 s, half of Kafka's default)"),
     ("failover", "a leader falls silent: pause",
      "median pause when the leader's machine stops responding (same session timeout)"),
-    ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
     ("search", "newest 100 with a word", "search: the newest 100 lines with a word"),
     ("logger-peers", "a call with 3 numbers, 1 thread: p50",
