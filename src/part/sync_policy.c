@@ -16,6 +16,10 @@ enum {
     PERIOD_ROUNDS = 6,
     PERIOD_BYTES = 2 << 20,
 
+    /* The journal has to be clearly faster to be worth twice the bytes and the CPU time. */
+    JOURNAL_PENALTY_PERCENT = 20,
+    JOURNAL_PENALTY_US = 300, /* per round */
+
     FIRST_RETRY_PERIODS = 2,
     RETRY_PERIODS_MIN = 16,
     RETRY_PERIODS_MAX = 512,
@@ -58,18 +62,10 @@ static bool is_other_cost_outdated(const struct rw_sync_policy *p)
            2 * p->targets[RW_SYNC_JOURNAL].cost_us <= p->first_cost_us;
 }
 
-/* The journal has to be clearly faster to be worth twice the bytes. Its large rounds are already
- * slowed by the second write. */
-static int64_t cost_percent(enum rw_sync_target target, int64_t round_bytes)
-{
-    return target == RW_SYNC_LOG ? 100 : round_bytes > LARGE_BYTES ? 125 : 150;
-}
-
 static void end_period(struct rw_sync_policy *p)
 {
     const int64_t round_bytes = p->period.bytes / p->period.rounds;
-    const int64_t measured_us = p->period.took_us * (1 << 20) / p->period.bytes *
-                                cost_percent(p->preferred, round_bytes) / 100;
+    const int64_t measured_us = p->period.took_us * (1 << 20) / p->period.bytes;
     int64_t *cost_us = &p->targets[p->preferred].cost_us;
     p->period.rounds = p->period.bytes = p->period.took_us = 0;
     if (p->periods++ == 0) {
@@ -95,6 +91,8 @@ void rw_sync_policy_note(struct rw_sync_policy *p, enum rw_sync_target target,
     /* Small rounds thus compete by their latency, and large ones by their throughput. */
     p->period.bytes += rw_max(round.bytes, RW_SYNC_TRANSFER_BYTES);
     p->period.took_us += round.took_us;
+    if (target == RW_SYNC_JOURNAL)
+        p->period.took_us += round.took_us * JOURNAL_PENALTY_PERCENT / 100 + JOURNAL_PENALTY_US;
     p->period.rounds++;
     if (p->period.took_us >= PERIOD_US &&
         (p->period.rounds >= PERIOD_ROUNDS || p->period.bytes >= PERIOD_BYTES))

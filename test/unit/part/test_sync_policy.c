@@ -71,6 +71,13 @@ static void a_byte_capped_disk_uses_the_journal_until_it_is_busy(void **state)
     assert_in_range(percent_from_start(&byte_capped, busy), 0, 1);
 }
 
+static void saving_one_of_two_latencies_is_enough(void **state)
+{
+    (void)state;
+    const struct disk xfs = {4000, 125000000, 16000, 2};
+    assert_in_range(percent_from_start(&xfs, (struct load){1, 128000}), 97, 100);
+}
+
 static void an_iops_capped_disk_uses_the_journal_also_when_busy(void **state)
 {
     (void)state;
@@ -132,6 +139,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_fast_disk_is_written_once),
         cmocka_unit_test(a_byte_capped_disk_uses_the_journal_until_it_is_busy),
+        cmocka_unit_test(saving_one_of_two_latencies_is_enough),
         cmocka_unit_test(an_iops_capped_disk_uses_the_journal_also_when_busy),
         cmocka_unit_test(a_change_of_load_is_followed_within_a_second),
         cmocka_unit_test(a_change_of_the_disk_is_followed),
