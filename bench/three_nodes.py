@@ -197,7 +197,8 @@ def store_rows() -> None:
 def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
     """numbers: further options, with their defaults."""
     parts = {part.__name__.replace("_", "-"): part for part in functions}
-    parser = new_parser("", rounds=3, warm_up=KAFKA_WARM_UP_S, **numbers)
+    numbers.setdefault("warm_up", KAFKA_WARM_UP_S)
+    parser = new_parser("", rounds=3, **numbers)
     parser.add_argument("--only", nargs="+", choices=parts, default=parts)
     parser.add_argument("--seconds", type=float, default=2, help="of a round")
     parser.add_argument("--without-kafka", action="store_true")

@@ -438,8 +438,13 @@ def widths() -> str:
 def sizing() -> str:
     """The steps of a load share half of the cores, and none is wider than its pool allows."""
     rows = {r["case"]: r for r in results_of("widths")[1:]}
-    loads = {"records, written and read once": ["Kafka's protocol: produce",
-                                                "Kafka's protocol: fetch"],
+    produce, fetch = "Kafka's protocol: produce", "Kafka's protocol: fetch"
+    # Per GB, of three nodes that each store all of it.
+    cpu_s = sum(r["rollway"] for r in results_of("kafka-tools")[1:]
+                if r["case"] == "12 partitions" and r["figure"].endswith("_cpu_s"))
+    rows["default clients"] = {**rows[produce], "per_cpu_s": 3 * 1000 / cpu_s}
+    loads = {"records from default Java clients, with replication": ["default clients"],
+             "records in large batches, written and read once": [produce, fetch],
              "JSON lines, indexed": ["ingestion of JSON lines", "indexing"],
              "the same, also packed for the bucket": ["ingestion of JSON lines", "indexing",
                                                       "packing lines for the bucket"]}
