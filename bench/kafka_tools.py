@@ -134,4 +134,5 @@ def large_batches() -> None:
 
 if __name__ == "__main__":
     # After 60 s, the CPU time of three JVMs under this load still falls by half.
-    run_rows(partitions_12, partitions_1, partitions_300, large_batches, records=400_000, warm_up=180)
+    run_rows(partitions_12, partitions_1, partitions_300, large_batches, records=400_000,
+             warm_up=180)
