@@ -133,6 +133,6 @@ def large_batches() -> None:
 
 
 if __name__ == "__main__":
-    # After 60 s, the CPU time of three JVMs under this load still falls by half.
+    # Three JVMs share the cores with the tool, and compile slowly.
     run_rows(partitions_12, partitions_1, partitions_300, large_batches, records=400_000,
              warm_up=180)
