@@ -38,6 +38,11 @@ static enum rw_sync_target other_target(const struct rw_sync_policy *p)
     return p->preferred == RW_SYNC_LOG ? RW_SYNC_JOURNAL : RW_SYNC_LOG;
 }
 
+static bool are_log_rounds_small(const struct rw_sync_policy *p)
+{
+    return p->targets[RW_SYNC_LOG].round_bytes == RW_SYNC_TRANSFER_BYTES;
+}
+
 /* A target that did not last is retried less often. One that did may only have had a bad moment. */
 static void switch_target(struct rw_sync_policy *p)
 {
@@ -45,8 +50,9 @@ static void switch_target(struct rw_sync_policy *p)
     *retry = p->periods >= RETRY_PERIODS_MIN ? 0 : *retry * RETRY_BACKOFF;
     *retry = rw_min(rw_max(*retry, RETRY_PERIODS_MIN), RETRY_PERIODS_MAX);
     p->preferred = other_target(p);
-    /* The journal first creates its file. The logs first write what only the journal had synced. */
-    p->rounds_to_skip = p->preferred == RW_SYNC_JOURNAL ? 1 : 3;
+    /* The logs first write what only the journal had synced. The journal first creates its file,
+     * and extends it in each of its first small rounds. */
+    p->rounds_to_skip = p->preferred == RW_SYNC_LOG ? 3 : are_log_rounds_small(p) ? 8 : 1;
     p->periods = 0;
 }
 
@@ -56,8 +62,8 @@ static bool is_other_cost_outdated(const struct rw_sync_policy *p)
 {
     const int64_t journal_bytes = p->targets[RW_SYNC_JOURNAL].round_bytes;
     if (p->preferred == RW_SYNC_LOG)
-        return p->targets[RW_SYNC_LOG].round_bytes == RW_SYNC_TRANSFER_BYTES &&
-               journal_bytes > RW_SYNC_TRANSFER_BYTES * 3 / 2;
+        return are_log_rounds_small(p) &&
+               rw_max(journal_bytes, p->first_round_bytes) > RW_SYNC_TRANSFER_BYTES * 3 / 2;
     return journal_bytes >= 2 * p->first_round_bytes ||
            2 * p->targets[RW_SYNC_JOURNAL].cost_us <= p->first_cost_us;
 }

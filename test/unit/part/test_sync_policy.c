@@ -104,6 +104,18 @@ static void a_change_of_the_disk_is_followed(void **state)
     assert_in_range(journal_percent(&p, &fast, busy, 10), 0, 10);
 }
 
+static void a_new_journal_is_not_judged_by_its_first_rounds(void **state)
+{
+    (void)state;
+    struct rw_sync_policy p = rw_sync_policy_new();
+    while (p.preferred == RW_SYNC_LOG)
+        rw_sync_policy_note(&p, RW_SYNC_LOG, (struct rw_sync_round){40000, 9000});
+    for (int i = 0; i < 100; i++)
+        rw_sync_policy_note(&p, RW_SYNC_JOURNAL,
+                            (struct rw_sync_round){40000, i < 6 ? 14000 : 5000});
+    assert_int_equal(p.preferred, RW_SYNC_JOURNAL);
+}
+
 static void one_stall_is_soon_forgotten(void **state)
 {
     (void)state;
@@ -143,6 +155,7 @@ int main(void)
         cmocka_unit_test(an_iops_capped_disk_uses_the_journal_also_when_busy),
         cmocka_unit_test(a_change_of_load_is_followed_within_a_second),
         cmocka_unit_test(a_change_of_the_disk_is_followed),
+        cmocka_unit_test(a_new_journal_is_not_judged_by_its_first_rounds),
         cmocka_unit_test(one_stall_is_soon_forgotten),
         cmocka_unit_test(small_and_large_backlogs_ignore_the_preference),
         cmocka_unit_test(a_large_append_counts_at_once_and_not_for_long),
