@@ -80,7 +80,7 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'http/scrape.c', 'http/unpacked.c',
   include_directories: inc, dependencies: [base, wire, batch, auth, meta, log, tls, broker_config, llhttp, dep_pcre2, dep_md])
 broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_directories: inc,
-  dependencies: [base, wire, batch, auth, meta, log, tls, broker_config, dep_pcre2, llhttp])
+  dependencies: [part, base, wire, batch, auth, meta, log, tls, broker_config, dep_pcre2, llhttp])
 
 subdir('rpc')
 
