@@ -33,7 +33,7 @@ measure volume --only java-ext4 java-xfs
 measure cluster --only idle latency partitions fixed-rate large
 measure zones --only latency throughput copying
 measure groups
-measure broker
+measure broker --rounds 3 --seconds 1.5
 if pkg-config --exists lmdb rocksdb sqlite3; then
     measure stores
 else

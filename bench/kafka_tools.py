@@ -4,6 +4,7 @@ defaults, against three Rollway nodes and three Kafka nodes. README.md describes
 
 import contextlib
 import glob
+import math
 import os
 import re
 import subprocess
@@ -19,6 +20,7 @@ from three_nodes import (cluster_of, create, disk_statistics, names, print_round
 RECORD_BYTES = 1000
 TOOL_JVM = "-Xmx512m " + KAFKA_GC  # as in the tools' start scripts
 FLAT_OUT = ("--record-size", RECORD_BYTES, "--throughput", -1)
+WARM_GAIN = 0.05  # Kafka is warm once a round lowers its CPU time by less than this
 
 
 def spread_topic(c: Cluster, partitions: int) -> str:
@@ -91,26 +93,39 @@ def delete(c: Cluster, topic: str) -> None:
           f"the files of {topic} remain")
 
 
+def one_round(c: Cluster, partitions: int, *arguments: str) -> Figures:
+    topic = spread_topic(c, partitions)
+    figures = produce(c, topic, *arguments) | consume(c, topic, options.records)
+    delete(c, topic)
+    return figures
+
+
+def warm_up(c: Cluster) -> None:
+    """Runs rounds until Kafka stops improving. One long load is not enough: Kafka still became
+    faster in each of the three rounds that followed 180 s of it."""
+    end, lowest = time.monotonic() + options.warm_up, math.inf
+    while True:
+        cpu = one_round(c, 12)["produce_cpu_s"]
+        print(f"warming up Kafka: {cpu:.1f} CPU s per GB", flush=True)
+        if cpu > lowest * (1 - WARM_GAIN) and time.monotonic() >= end:
+            return
+        lowest = min(lowest, cpu)
+
+
 @cache
 def warm_cluster(side: str) -> Cluster:
     # These settings only shorten the pauses between rounds.
     c = cluster_of(side, group_initial_rebalance_delay_ms=0, log_segment_delete_delay_ms=1000)
-    topic = spread_topic(c, 12)
-    with producing(c, topic, *FLAT_OUT):
-        time.sleep(options.warm_up if side == "Kafka" else options.seconds)
-    consume(c, topic, sum(c.end(topic, i) for i in range(12)))
-    delete(c, topic)
+    if side == "Kafka":
+        warm_up(c)
+    else:
+        one_round(c, 12)
     return c
 
 
 def compare(case: str, partitions: int, *arguments: str) -> None:
-    def one_round(c: Cluster) -> Figures:
-        topic = spread_topic(c, partitions)
-        figures = produce(c, topic, *arguments) | consume(c, topic, options.records)
-        delete(c, topic)
-        return figures
-
-    results = take_turns({side: partial(one_round, warm_cluster(side)) for side in side_names()}, 0)
+    results = take_turns({side: partial(one_round, warm_cluster(side), partitions, *arguments)
+                          for side in side_names()}, warm_up=0)
     print_rounds(case, results)
     for figure in results["Rollway"][0]:
         report(case, figure, results, "Kafka")

@@ -82,8 +82,7 @@ def java_row(case: str, clusters: dict[str, CappedCluster], partitions: int) -> 
     sides: Sides = {
         side: partial(c.measure, partial(java_load, c, spread_topic(c.cluster, partitions)))
         for side, c in clusters.items()}
-    sides["Rollway"]()  # creates the journal and the segments
-    results = take_turns(sides, warm_up=0)
+    results = take_turns(sides)
     print_rounds(case, results)
     is_short = any(r["accepted"] <= r["share"] for r in results.get("Kafka", []))
     note = f"{case}: Kafka did not saturate its volume in every round, which understates its share."

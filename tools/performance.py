@@ -186,6 +186,8 @@ def scan(results: list[Result]) -> Iterator[Row]:
             yield Row(case, "ms", r["rollway"], "ripgrep", r["ripgrep"])
         elif codec == "both zstd":
             yield Row(case + ", zstd", "ms", r["rollway"], "ripgrep -z", r["ripgrep -z"])
+        elif "native search" in r:
+            yield Row(case, "ms", r["rollway"], "native search", r["native search"])
 
 
 def logger(results: list[Result]) -> Iterator[Row]:
