@@ -15,6 +15,10 @@ DEFAULT_BATCH = batch([b"x" * 16000])
 LARGE_BATCH = batch([b"x" * 300000])  # never goes through the journal
 
 
+def journal_files(b):
+    return glob.glob(b.data + "/rollway-journal-*")
+
+
 @scenario("a lone partition moves to the journal when its own syncs are slow")
 def _():
     b = Broker()
@@ -23,7 +27,7 @@ def _():
 
     def uses_journal():
         same("NONE", b.produce("t", 0, DEFAULT_BATCH)[0])
-        return glob.glob(b.data + "/rollway-journal-*")
+        return journal_files(b)
 
     same([], uses_journal())
     with ailing(b, SYNCS, take(20), b.segments("t", 0)):
@@ -55,7 +59,7 @@ def _():
     b = Broker(data=here("data"), start=False)
     os.mkdir(b.data)
     batches = [LARGE_BATCH] + [DEFAULT_BATCH] * 20 + [batch([b"x"])] * 10
-    end = 0
+    end, journals = 0, set()
     with contextlib.closing(Power([b])) as power:
         b.start()
         b.create("t", 3)
@@ -64,10 +68,12 @@ def _():
                 for one in (batches * 2)[:writes]:
                     same([("NONE", end)] * 3, b.produce_all("t", dict.fromkeys(range(3), one)))
                     end += 1
+                    journals.update(journal_files(b))
             power.cut()
             b.start()
             for partition in range(3):
                 same(list(range(end)), [r.offset for r in b.read("t", partition)])
+    assert journals, "no write went through the journal"
 
 
 main()
