@@ -33,6 +33,7 @@
 #include "log/damage.h"
 #include "log/evidence.h"
 #include "log/lost.h"
+#include "log/producers_snapshot.h"
 #include "log/recover_segment.h"
 
 struct recovery {
@@ -417,6 +418,16 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
             rw_kv_str("dir", log->dir));
 }
 
+/* No replay can correct the snapshots once a batch that they lack has left the disk. Without them,
+ * the producers count as lost (tiered.h). This must precede the search for missing segments, which
+ * lowers replay_from although it leaves the first snapshot valid. */
+static int drop_incomplete_snapshots(struct rw_log *log)
+{
+    return rw_log_knows_producers_at(log, log->segments[0]->base)
+               ? RW_OK
+               : rw_log_drop_snapshots(log, 0, 0);
+}
+
 static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
     const bool cleaned = log->manifest.kafka_cleaned >= 0;
@@ -430,6 +441,8 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
         rc = log->contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);
     if (!rc && !log->segments_n)
         rc = start_empty(log, args->start_offset > 0 ? args->start_offset : 0);
+    if (!rc && !log->read_only)
+        rc = drop_incomplete_snapshots(log);
     if (!rc && log->manifest_file.is_kept && !log->read_only) {
         rw_log_look_for_missing_segments(log);
         limit_sealed_segments(log);

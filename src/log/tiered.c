@@ -86,6 +86,11 @@ int rw_log_read_snapshot(const struct rw_log *log, int64_t offset, struct rw_pro
  * the recovery point. But the writer knows every batch that may still be repeated.
  */
 
+bool rw_log_knows_producers_at(const struct rw_log *log, int64_t offset)
+{
+    return offset <= log->manifest.replay_from;
+}
+
 static uint8_t batches_below(const struct rw_producer *p, int64_t offset)
 {
     uint8_t n = 0;
@@ -200,8 +205,10 @@ int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *sna
     const int64_t at =
         rw_max(log->segments[rw_log_segment_at(log, offset)]->base, atomic_load(&log->start));
     bool has_file;
-    const int rc =
-        log->awaits_producers ? RW_E_AGAIN : encode_producers_at(log, at, snapshot, &has_file);
+    int rc = log->awaits_producers ? RW_E_AGAIN : RW_OK;
+    /* A replica that gets no snapshot reads the producers from the bucket. */
+    if (!rc && rw_log_knows_producers_at(log, at))
+        rc = encode_producers_at(log, at, snapshot, &has_file);
     if (!rc)
         *ret_offset = at;
     return rc;

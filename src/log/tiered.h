@@ -44,7 +44,8 @@ int64_t rw_log_deleted_below(const struct rw_log *log);
 void rw_log_sync_first_snapshot(struct rw_log *log);
 
 /* [W] Where a new replica can begin: at the segment that has `offset`, or the log start. A snapshot
- * of the producers there is added to `snapshot`. RW_E_NOMEM; RW_E_AGAIN: it awaits producers. */
+ * of the producers there is added to `snapshot`, unless it would lack a corrupt batch.
+ * RW_E_NOMEM; RW_E_AGAIN: it awaits producers. */
 RW_MUST int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
                                   int64_t *ret_offset);
 /* [W] rw_log_reset(), with these producers. The snapshot may be empty. */

@@ -6,6 +6,7 @@
 #include "log/path.h"
 #include "log/reopen.h"
 #include "log/splice.h"
+#include "log/tiered.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
@@ -282,6 +283,86 @@ static void a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes(void 
     log_test_deinit(&t);
 }
 
+/* ---- producer state that was rebuilt across corruption ---- */
+
+/* Producer 7 fills the first segment, and producer 8 writes one batch to the second. */
+static void open_with_corrupt_batch(struct log_test *t, int64_t offset)
+{
+    create(t);
+    append_up_to(t, SECOND_BASE);
+    assert_int_equal(produce(t, 8, 0, (struct rw_append_args){0}), RW_OK);
+    assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
+    log_test_close(t, false);
+    flip(t, offset, RW_BATCH_HEADER_SIZE, 1);
+    open_log(t, (struct rw_log_open_args){.committed = SECOND_BASE + RECORDS});
+    assert_true(rw_log_has_unread_producers(t->log));
+}
+
+static void drop_first_segment(struct log_test *t)
+{
+    const struct rw_log_drop drop = {.below = SECOND_BASE, .age_max_ms = -1, .bytes_max = 0};
+    int dropped = 0;
+    assert_int_equal(rw_log_drop(t->log, 0, &drop, &dropped), RW_OK);
+    assert_int_equal(dropped, 1);
+}
+
+static void deleting_a_skipped_batch_does_not_make_the_producer_state_valid(void **state)
+{
+    (void)state;
+    const struct rw_range skipped = {SECOND_BASE - RECORDS, SECOND_BASE};
+    struct log_test t;
+    for (unsigned variant = 0; variant < 4; variant++) {
+        const bool is_repaired = variant & 1U;
+        const bool crashes = variant & 2U;
+        open_with_corrupt_batch(&t, skipped.from);
+        if (is_repaired) {
+            flip(&t, skipped.from, RW_BATCH_HEADER_SIZE, 1);
+            rw_log_forget_damage(t.log, skipped);
+        }
+        drop_first_segment(&t);
+        if (crashes) {
+            rw_log_sync_first_snapshot(t.log);
+            rw_log_unlink_deleted(t.log, INT64_MAX);
+            log_test_power_cut(&t, variant);
+            open_log(&t, (struct rw_log_open_args){0});
+        } else {
+            assert_int_equal(rw_log_mend(&t.log, NULL), RW_OK);
+        }
+        assert_int_equal(produce(&t, 7, SECOND_BASE, (struct rw_append_args){0}), RW_OK);
+        assert_true(rw_log_has_lost_producers(t.log));
+        log_test_deinit(&t);
+    }
+}
+
+static void a_snapshot_before_a_skipped_batch_stays_valid(void **state)
+{
+    (void)state;
+    struct log_test t;
+    open_with_corrupt_batch(&t, SECOND_BASE);
+    drop_first_segment(&t);
+    assert_int_equal(rw_log_mend(&t.log, NULL), RW_OK);
+    assert_false(rw_log_has_lost_producers(t.log));
+    assert_int_equal(produce(&t, 7, END, (struct rw_append_args){0}), RW_E_SEQUENCE);
+    log_test_deinit(&t);
+}
+
+static void a_new_replica_gets_no_snapshot_that_lacks_a_skipped_batch(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_buf snapshot = {0};
+    int64_t offset;
+    open_with_corrupt_batch(&t, SECOND_BASE - RECORDS);
+    assert_int_equal(rw_log_find_beginning(t.log, SECOND_BASE, &snapshot, &offset), RW_OK);
+    log_test_deinit(&t);
+    create(&t);
+    assert_int_equal(rw_log_begin_at(t.log, offset, rw_slice(snapshot.p, snapshot.n)), RW_OK);
+    assert_int_equal(produce(&t, 7, SECOND_BASE, (struct rw_append_args){0}), RW_OK);
+    assert_true(rw_log_has_lost_producers(t.log));
+    rw_buf_deinit(&snapshot);
+    log_test_deinit(&t);
+}
+
 /* ---- crashes during a repair ---- */
 
 static const struct rw_log_open_args all_synced = {.recovery_point = END};
@@ -404,6 +485,9 @@ int main(void)
         cmocka_unit_test(a_replica_without_a_manifest_does_not_believe_its_checkpoint),
         cmocka_unit_test(a_lazy_replica_is_copied_only_if_its_epochs_decrease),
         cmocka_unit_test(a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes),
+        cmocka_unit_test(deleting_a_skipped_batch_does_not_make_the_producer_state_valid),
+        cmocka_unit_test(a_snapshot_before_a_skipped_batch_stays_valid),
+        cmocka_unit_test(a_new_replica_gets_no_snapshot_that_lacks_a_skipped_batch),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
