@@ -419,13 +419,16 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
 }
 
 /* No replay can correct the snapshots once a batch that they lack has left the disk. Without them,
- * the producers count as lost (tiered.h). This must precede the search for missing segments, which
- * lowers replay_from although it leaves the first snapshot valid. */
+ * the producers count as lost (tiered.h). A missing first segment is not such a case: it
+ * lowers replay_from only in a replica, where an empty segment has replaced it. */
 static int drop_incomplete_snapshots(struct rw_log *log)
 {
-    return rw_log_knows_producers_at(log, log->segments[0]->base)
-               ? RW_OK
-               : rw_log_drop_snapshots(log, 0, 0);
+    if (rw_log_knows_producers_at(log, log->segments[0]->base))
+        return RW_OK;
+    rw_diag(log->env->diag, RW_WARN, "log",
+            "discarding producer snapshots that lack a deleted corrupt batch",
+            rw_kv_str("dir", log->dir), rw_kv_int("offset", log->manifest.replay_from));
+    return rw_log_drop_snapshots(log, 0, 0);
 }
 
 static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
