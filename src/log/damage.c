@@ -55,6 +55,28 @@ bool rw_log_has_unread_producers(struct rw_log *log)
 void rw_log_note_unread_producers(struct rw_log *log, int64_t from)
 {
     rw_log_note_number(log, &log->manifest.replay_from, rw_min(log->manifest.replay_from, from));
+    rw_log_lock(log);
+    log->skipped_below = rw_max(log->skipped_below, rw_ranges_end(&log->manifest.damage));
+    rw_log_unlock(log);
+}
+
+bool rw_log_knows_aborted_from(struct rw_log *log, int64_t offset)
+{
+    rw_log_lock(log);
+    const bool knows = log->manifest.replay_from == INT64_MAX || offset >= log->skipped_below;
+    rw_log_unlock(log);
+    return knows;
+}
+
+void rw_log_note_patch(struct rw_log *log, struct rw_range range)
+{
+    struct rw_range *all = &log->patched;
+    if (rw_log_knows_aborted_from(log, range.from))
+        return;
+    rw_log_lock(log);
+    all->from = all->from < all->below ? rw_min(all->from, range.from) : range.from;
+    all->below = rw_max(all->below, range.below);
+    rw_log_unlock(log);
 }
 
 int64_t rw_log_dropped_below(struct rw_log *log)

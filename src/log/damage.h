@@ -19,6 +19,10 @@ RW_MUST int rw_log_store_damage(struct rw_log *log);
 /* [R] What it knows of producers and transactions was read past damage, and may be wrong. Each open
  * reads that again. */
 bool rw_log_has_unread_producers(struct rw_log *log);
+/* [R] Whether rw_log_aborted() is reliable for the batches from `offset` on. A batch's outcome
+ * depends only on its producer's next marker, so it is reliable after the last skipped batch.
+ * An unreliable outcome must not be stored in a place that the next open does not rebuild. */
+bool rw_log_knows_aborted_from(struct rw_log *log, int64_t offset);
 
 /* [R] From here on no tombstone or marker has expired in this copy, or in one that it was copied
  * from. Only there can it be mixed with a copy that has compacted differently. */

@@ -424,8 +424,10 @@ int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice
         rw_log_note_dropped(log, *ret_next);
         rc = rw_log_admit_gaps_durably(log, *ret_next);
     }
-    if (!rc)
-        rc = rw_file_write_at(file, s->at, batches.p, n);
+    if (rc)
+        return rc;
+    rw_log_note_patch(log, (struct rw_range){s->offset, *ret_next});
+    rc = rw_file_write_at(file, s->at, batches.p, n);
     if (rc)
         return rc;
     /* This sync may have taken the news of a lost append from the one that is to vouch for it. */

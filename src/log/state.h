@@ -92,6 +92,10 @@ struct rw_log {
 
     struct rw_manifest manifest;           /* [L] */
     struct rw_manifest_file manifest_file; /* [L] */
+    /* [L] While the manifest has a replay_from: the end of the last corrupt range that a replay
+     * skipped, and a range that covers all batches that were repaired in place since. */
+    int64_t skipped_below;
+    struct rw_range patched;
     /* [L] The bases of segments that were deleted before their sync, while a power cut may bring
      * them back torn. first is INT64_MAX if there are none. */
     struct {
@@ -180,6 +184,8 @@ RW_MUST int rw_log_convert_old_labels(struct rw_log *log);
 void rw_log_note_damage(struct rw_log *log, struct rw_range range);
 bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range);
 void rw_log_note_unread_producers(struct rw_log *log, int64_t from);
+/* Call this before corrupt batches are overwritten, because readers see the new bytes at once. */
+void rw_log_note_patch(struct rw_log *log, struct rw_range range);
 
 /* missing.c. Where the batches end that lie in the first `size` bytes of s, and below `below`. */
 RW_MUST int rw_log_batches_end(struct rw_log *log, struct rw_segment *s, uint64_t size,

@@ -81,6 +81,8 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
     if (atomic_load(&log->durable) > offset)
         atomic_store(&log->durable, offset);
     rw_epochs_truncate_end(&log->epochs, offset);
+    log->skipped_below = rw_min(log->skipped_below, offset);
+    log->patched.below = rw_min(log->patched.below, offset);
     rw_log_unlock(log);
     rw_log_note_number(log, &log->manifest.gaps_below,
                        log->contiguous ? 0 : rw_min(log->manifest.gaps_below, offset));

@@ -2,6 +2,7 @@
 #include "log/txn.h"
 
 #include "base/assert.h"
+#include "base/order.h"
 #include "log/state.h"
 
 const struct rw_producers *rw_log_producers(const struct rw_log *log)
@@ -119,6 +120,9 @@ static int collect_aborted(const struct rw_log *log, int64_t from, int64_t below
 {
     if (!log->segments_n || from < log->segments[0]->base)
         return RW_E_RANGE;
+    const int64_t stale_from = rw_max(log->patched.from, log->manifest.replay_from);
+    if (rw_max(from, stale_from) < rw_min(below, log->patched.below))
+        return RW_E_CORRUPT;
     for (size_t i = rw_log_segment_at(log, from); i < log->segments_n; i++) {
         const struct rw_txn_index *x = &log->segments[i]->aborted;
         for (size_t k = rw_txn_index_find(x, from); k < x->n; k++) {

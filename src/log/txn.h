@@ -38,6 +38,7 @@ RW_MUST int rw_log_append_marker(struct rw_log *log, const struct rw_txn_marker 
  * [R] Adds to `out` the aborted transactions that overlap the offsets [from, below), from memory.
  * Complete when `below` is at most the last stable offset; a log that was opened read-only knows
  * only those up to the writer's last roll or close. RW_E_RANGE: the segment of `from` was deleted.
+ * RW_E_CORRUPT: the offsets include a repaired batch that only the next open will replay.
  */
 RW_MUST int rw_log_aborted(struct rw_log *log, int64_t from, int64_t below,
                            struct rw_txn_index *out);

@@ -5,6 +5,7 @@
 #include "base/varint.h"
 #include "batch/stream.h"
 #include "line/wrapped_header.h"
+#include "log/damage.h"
 #include "search/decoding.h"
 #include "search/fetched.h"
 
@@ -170,6 +171,12 @@ bool rw_batches_is_committed(const struct rw_batches *r)
             !rw_txn_index_covers(&r->aborted, b->producer_id, b->base_offset));
 }
 
+bool rw_batches_is_in_doubt(const struct rw_batches *r)
+{
+    return (r->batch.attributes & RW_ATTR_TRANSACTIONAL) &&
+           !rw_log_knows_aborted_from(r->source->log, r->batch.base_offset);
+}
+
 static int skip_damage(struct rw_batches *r)
 {
     int64_t intact = 0;
@@ -187,6 +194,7 @@ int rw_batches_next(struct rw_batches *r)
         return 1;
     while (r->at < r->to) {
         int rc = rw_batches_next_stored(r);
+        r->met_doubt |= rc == 1 && rw_batches_is_in_doubt(r);
         if (rc == 1 && !rw_batches_is_committed(r))
             continue;
         if (rc == RW_E_CORRUPT)

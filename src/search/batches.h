@@ -37,6 +37,7 @@ struct rw_batches {
     uint64_t damaged;            /* places that were skipped so far ... */
     int64_t damaged_at;          /* ... and the last one's offset */
     bool was_too_large;          /* that one is intact, but takes too much memory */
+    bool met_doubt;              /* next has passed a batch that is in doubt */
     struct rw_log_range unread;  /* the rest of the range that the batch is in */
     struct rw_txn_index aborted; /* those that overlap that range */
     bool is_copying;             /* set by the caller: the log is to check the headers too */
@@ -71,6 +72,8 @@ int rw_batches_next_stored(struct rw_batches *r);
 struct rw_slice rw_batches_stored(const struct rw_batches *r);
 /* It has records, and they are neither markers nor aborted. */
 bool rw_batches_is_committed(const struct rw_batches *r);
+/* That batch is transactional, and corruption may have hidden its marker (log/damage.h). */
+bool rw_batches_is_in_doubt(const struct rw_batches *r);
 /* Checks, decompresses and decodes that batch. A damaged one is counted and has no records. After
  * RW_E_AGAIN (decoding.h) all below `at` is done, and the reader needs a seek. */
 RW_MUST int rw_batches_unpack(struct rw_batches *r, bool use_cache);

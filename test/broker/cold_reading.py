@@ -1,5 +1,6 @@
 """Records that only the bucket has: fetches, searches by time, pages, and a store that fails."""
 
+import glob
 import json
 import os
 import random
@@ -128,6 +129,34 @@ def _():
     for offset in range(12):
         row = until(lambda: (r := fetch_committed(b, "t", 0, offset, 1))["records"] and r, "none")
         same([(offset, b"committed" * 1000 if offset % 2 else None)], list(visible(row)))
+
+
+@scenario("a transaction whose abort marker is corrupt at startup is uploaded after the repair")
+def _():
+    b = Cold()
+    p = Producer(b, "one")
+    same("NONE", p.init())
+    b.write("t", ["plain"])
+    for value, commits in (b"aborted", False), (b"committed", True):
+        p.write("t", 0, value)
+        same("NONE", p.end(commits))
+    b.fill(70)
+    b.rollway("cluster", "backup", "backup")
+    b.stop()
+    with open(b.segments("t")[0], "r+b") as f:
+        f.seek(f.read().index(b"aborted") + 75)  # in the record of the next batch
+        f.write(b"\xa5")
+    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
+        os.remove(snapshot)
+    os.remove(b.data + "/t-0/.rollway-resume")
+    b.start()
+    b.configure("t", remote_storage_enable="true")
+    b.says("cannot pack the log")
+    assert b.bucket.records(), "the record before the transaction is not uploaded"
+    b.rollway("cluster", "restore", "backup", "t", "-y")
+    b.freeze()
+    row = until(lambda: (r := fetch_committed(b, "t", 0, 1, 1))["records"] and r, "none")
+    same([(1, None)], list(visible(row)))
 
 
 @scenario("times lead to cold offsets, also the largest, and not to deleted ones")

@@ -7,15 +7,17 @@ import os
 import random
 import shutil
 import signal
+from concurrent.futures import ThreadPoolExecutor
 
 from kit import PATIENCE, Broker, errors, main, same, scenario, stays, step, text_of, until, values
+from kit.ailments import SYNCS, ailing, take
 from kit.broker import NO_SCRUBBER
 from kit.group_requests import commit
 from kit.kwire import batch
 from kit.logs import Web
 from kit.schemas import record, register
 from kit.secured import Secured
-from kit.txn_requests import Producer
+from kit.txn_requests import Producer, fetch_committed, read_committed, visible
 
 OFFSETS = "__consumer_offsets"
 WRITTEN = [f"value-{i}-".ljust(3000, ".") for i in range(12)]
@@ -365,6 +367,30 @@ def _():
     same(["CLUSTER_AUTHORIZATION_FAILED"], errors(ann.ask("Produce", 13, **offer)))
     b.allow("allow ann cluster-action cluster")
     same([], errors(ann.ask("Produce", 13, **offer)))
+
+
+@scenario("an aborted batch that was corrupt at startup stays hidden during its repair")
+def _():
+    b = Broker()
+    b.create("t")
+    p = Producer(b, "one")
+    same("NONE", p.init())
+    for value, commits in (b"aborted", False), (b"committed", True):
+        p.write("t", 0, value)
+        same("NONE", p.end(commits))
+    until(lambda: read_committed(b, "t"), "the transaction stays open")
+    back_up(b)
+    b.stop()
+    flip(b, "aborted")
+    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
+        os.remove(snapshot)
+    b.start()
+    is_named(b, "0-0")
+    with ailing(b, SYNCS, take(300), b.segments("t")), ThreadPoolExecutor() as pool:
+        restored = pool.submit(restore, b, "t")
+        row = until(lambda: (r := fetch_committed(b, "t"))["records"] and r, "no repair")
+        restored.result()
+    same([b"committed"], [value for _, value in visible(row) if value])
 
 
 main()

@@ -203,6 +203,7 @@ static void conclude(struct rw_repair *r)
     struct rw_ranges damage;
     note_damage(r, &damage);
     if (r->has_unread_producers && (r->has_patched || damage.n == 0)) {
+        r->has_patched = false;
         end_attempt(r);
         rw_partition_mend(p, NULL, p->part.end);
     } else if (damage.n) {
@@ -307,7 +308,7 @@ static void begin_attempt(struct rw_repair *r)
     r->suspect = r->silent = -1;
     r->at = r->done_below = r->lacked_below = 0;
     r->last_error = RW_OK;
-    r->has_patched = r->steps_back = r->could_revive = false;
+    r->steps_back = r->could_revive = false;
     r->backup.why = NULL;
     if (r->backup.state == RW_OFFER_NEW)
         r->backup.state = RW_OFFER_IN_USE;

@@ -78,6 +78,7 @@ struct rw_repair {
     struct rw_repair_backup backup;
     bool is_running;
     bool has_unread_producers; /* log/damage.h */
+    bool has_patched;          /* kept if the attempt is interrupted before it reopens the log */
     int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
     int32_t isr_size;
     struct {
@@ -94,7 +95,7 @@ struct rw_repair {
     struct rw_range range; /* that is being read */
     bool only_looks;       /* at a suspect */
     bool is_ordered;       /* it began after the operator's order */
-    bool has_patched, steps_back;
+    bool steps_back;
     bool could_revive;    /* batches were refused because deleted keys could come back */
     int64_t lacked_below; /* see struct rw_partition */
     int32_t silent;       /* a replica that has not answered; or -1 */

@@ -70,6 +70,8 @@ int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *arg
     /* A pass does not read the corrupt end of a segment, and would drop it without an error. */
     if (log->is_standalone && rw_log_is_damaged(log))
         return RW_E_CORRUPT;
+    if (!rw_log_knows_aborted_from(log, rw_log_start(log)))
+        return RW_E_CORRUPT;
     rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
     if (rc)
         return rc;

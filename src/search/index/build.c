@@ -142,6 +142,7 @@ void rw_stripe_begin_granule(struct rw_stripe_builder *b, struct rw_batches *rea
     b->granule = rw_granule_begin(&b->granules, b->header.to);
     b->terms->granule = (uint16_t)b->header.granules++;
     reader->damaged = 0;
+    reader->met_doubt = false;
 }
 
 int rw_stripe_add_records(struct rw_stripe_builder *b, struct rw_batches *reader)
@@ -163,7 +164,7 @@ void rw_stripe_end_granule(struct rw_stripe_builder *b, const struct rw_batches 
 {
     struct rw_stripe_header *h = &b->header;
     struct rw_granule *g = b->granule;
-    g->damaged = reader->damaged > 0;
+    g->damaged = reader->damaged > 0 || reader->met_doubt;
     if (g->damaged) {
         rw_granule_set_add(&b->terms->gaps.any, b->terms->granule);
         rw_facets_clear(&b->facets);

@@ -56,7 +56,7 @@ static int add_batch(struct packing *p)
     struct rw_batches *reader = &p->reader;
     const size_t blocks = rw_cold_packer_blocks(p->packer);
     const int64_t end = rw_cold_packer_end(p->packer);
-    int rc = tell_aborted(p);
+    int rc = rw_batches_is_in_doubt(reader) ? RW_E_CORRUPT : tell_aborted(p);
     if (rc || (rc = rw_cold_packer_add(p->packer, rw_batches_stored(reader))) != RW_OK ||
         !p->stripe)
         return rc;

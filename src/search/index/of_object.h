@@ -32,7 +32,7 @@ struct rw_pack_log_args {
 /*
  * The object begins at args->object.name.from and ends at `below`, or earlier when it is full. The
  * caller frees *ret_bytes. RW_E_INVAL: no batch lies there. RW_E_CORRUPT: the log is damaged at
- * `from`; an object ends before damage. The same
+ * `from`; an object ends before damage, and before a batch that is in doubt (batches.h). The same
  * batches, schemas and arguments give the same bytes. RW_E_RANGE, RW_E_IO, RW_E_NOMEM.
  */
 RW_MUST int rw_pack_log(struct rw_log *log, const struct rw_pack_log_args *args,

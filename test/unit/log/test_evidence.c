@@ -1,12 +1,14 @@
 /* Opens a broker's log whose evidence is missing or corrupt: recovery must not guess. */
 #include "log_test.h"
 
+#include "log/compact/compact.h"
 #include "log/damage.h"
 #include "log/manifest.h"
 #include "log/path.h"
 #include "log/reopen.h"
 #include "log/splice.h"
 #include "log/tiered.h"
+#include "log/txn.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
@@ -363,6 +365,45 @@ static void a_new_replica_gets_no_snapshot_that_lacks_a_skipped_batch(void **sta
     log_test_deinit(&t);
 }
 
+static void restarts_without_the_first_segment_keep_the_first_snapshot(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (unsigned variant = 0; variant < 4; variant++) {
+        const struct rw_log_open_args args = {
+            .is_replica = variant & 1U, .clean = variant & 2U, .recovery_point = END + RECORDS};
+        create(&t);
+        append_up_to(&t, SECOND_BASE);
+        for (int sequence = 0; sequence <= SECOND_BASE; sequence += RECORDS)
+            assert_int_equal(produce(&t, 8, sequence, (struct rw_append_args){0}), RW_OK);
+        drop_first_segment(&t);
+        rw_log_unlink_deleted(t.log, INT64_MAX);
+        for (int restart = 0; restart < 3; restart++) {
+            assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+            log_test_close(&t, args.clean);
+            damage(&t, "00000000000000000012.log", restart == 0 ? LOST : INTACT);
+            open_log(&t, args);
+            assert_true(rw_log_is_damaged(t.log));
+            assert_false(rw_log_has_lost_producers(t.log));
+            assert_non_null(rw_producers_find(rw_log_producers(t.log), 7));
+        }
+        log_test_deinit(&t);
+    }
+}
+
+/* The pass would not read the corrupt batch, which may be the marker of an earlier transaction. */
+static void records_before_a_skipped_batch_are_not_compacted(void **state)
+{
+    (void)state;
+    const struct rw_compaction_args args = {
+        .below = SECOND_BASE, .map_bytes = 4096, .map_load_factor = 0.9};
+    struct rw_compaction *pass;
+    struct log_test t;
+    open_with_corrupt_batch(&t, SECOND_BASE);
+    assert_int_equal(rw_compaction_begin(t.log, &args, &pass), RW_E_CORRUPT);
+    log_test_deinit(&t);
+}
+
 /* ---- crashes during a repair ---- */
 
 static const struct rw_log_open_args all_synced = {.recovery_point = END};
@@ -488,6 +529,8 @@ int main(void)
         cmocka_unit_test(deleting_a_skipped_batch_does_not_make_the_producer_state_valid),
         cmocka_unit_test(a_snapshot_before_a_skipped_batch_stays_valid),
         cmocka_unit_test(a_new_replica_gets_no_snapshot_that_lacks_a_skipped_batch),
+        cmocka_unit_test(restarts_without_the_first_segment_keep_the_first_snapshot),
+        cmocka_unit_test(records_before_a_skipped_batch_are_not_compacted),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),

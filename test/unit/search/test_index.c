@@ -5,6 +5,10 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/hash.h"
+#include "log/damage.h"
+#include "log/path.h"
+#include "log/reopen.h"
+#include "log/txn.h"
 #include "search/index/dictionary.h"
 #include "search/index/precision.h"
 
@@ -255,6 +259,52 @@ static void tokens_are_the_same_at_every_place(void **state)
     rw_tokens_deinit(&t);
 }
 
+static void add_transaction(const char *line, bool commit)
+{
+    const struct rw_txn_marker marker = {.producer_id = 7, .commit = commit};
+    const struct rw_append_args args = {.as_leader = true, .internal = true};
+    struct rw_append_info info;
+    struct rw_slice bytes;
+    rig.batch.producer_id = marker.producer_id;
+    rig.batch.producer_epoch = 0;
+    rig.batch.attributes = RW_ATTR_TRANSACTIONAL;
+    search_rig_add(&rig, 0, rw_str(line));
+    assert_int_equal(rw_builder_finish(&rig.batch, &bytes), RW_OK);
+    assert_int_equal(rw_log_append(rig.source.log, rig.batch.finished->p, bytes.n, &args, &info),
+                     RW_OK);
+    rw_builder_reset(&rig.batch, 0);
+    assert_int_equal(rw_log_append_marker(rig.source.log, &marker, 0, 0), RW_OK);
+}
+
+static void a_corrupt_marker_affects_only_earlier_batches_and_only_until_its_repair(void **state)
+{
+    (void)state;
+    const struct rw_log_open_args args = {.resumes = true, .recovery_point = 4};
+    struct rw_log_config config;
+    struct rw_index_state indexed;
+    struct rw_path segment;
+    open_rig(NULL);
+    add_transaction("aborted", false);
+    const uint64_t in_marker = rw_log_bytes(rig.source.log) - 1;
+    add_transaction("committed", true);
+    assert_int_equal(search_rig_upload(&rig, 2, RW_INDEX_NEVER), RW_OK);
+    assert_int_equal(rw_path_of(&segment, DIR, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_log_flush_now(rig.source.log, NULL), RW_OK);
+    assert_int_equal(rw_log_close(rig.source.log, false), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, segment.s, in_marker, 1), RW_OK);
+    rw_log_config_init(&config);
+    assert_int_equal(rw_log_open(rig.source.env, DIR, &config, &args, &rig.source.log), RW_OK);
+    assert_true(rw_log_has_unread_producers(rig.source.log));
+    assert_int_equal(search_rig_upload(&rig, 4, RW_INDEX_NEVER), RW_OK);
+    assert_int_equal(search_rig_index(&rig, &indexed), RW_OK);
+
+    assert_int_equal(rw_sim_disk_rot(sim.disk, segment.s, in_marker, 1), RW_OK);
+    rw_log_forget_damage(rig.source.log, (struct rw_range){1, 2});
+    assert_int_equal(rw_log_mend(&rig.source.log, NULL), RW_OK);
+    compare_with_scan("| count");
+    close_rig(NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +316,7 @@ int main(void)
         cmocka_unit_test(text_that_is_escaped_twice_is_indexed),
         cmocka_unit_test(fields_with_few_values_are_counted_without_reading),
         cmocka_unit_test(only_granules_with_a_hidden_host_are_read_for_it),
+        cmocka_unit_test(a_corrupt_marker_affects_only_earlier_batches_and_only_until_its_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
