@@ -207,14 +207,16 @@ static bool is_torn_before_next(const struct recovery *r, const struct rw_log_op
                                 size_t i, int64_t end)
 {
     struct rw_log *log = r->log;
-    if (end >= r->dir.bases[i + 1] || end < rw_log_synced_mark(log, args))
+    const struct rw_range segment = {r->dir.bases[i], r->dir.bases[i + 1]};
+    const int64_t mark = rw_log_synced_mark(log, args);
+    if (end >= segment.below || (end < mark && !rw_log_ends_at_mark(log, segment, mark)))
         return false;
     if (!log->manifest_file.is_kept)
         return log->contiguous;
     if (log->manifest.first == INT64_MAX && r->verdict.must_have_all_segments)
         log->manifest.first = end; /* nothing can have been compacted there, so it is missing */
-    return r->dir.bases[i] >= log->manifest.sealed_below &&
-           rw_log_lacks(log, (struct rw_range){end, r->dir.bases[i + 1]});
+    return segment.from >= log->manifest.sealed_below &&
+           rw_log_lacks(log, (struct rw_range){end, segment.below});
 }
 
 static int load_segments(struct rw_log *log, const struct rw_log_open_args *args,

@@ -221,6 +221,12 @@ static int check_next(struct pass *p)
     return check_one(p);
 }
 
+bool rw_log_ends_at_mark(const struct rw_log *log, struct rw_range segment, int64_t mark)
+{
+    return !log->is_replica && log->manifest_file.is_kept && rw_log_is_synced_always(log) &&
+           segment.from >= log->manifest.sealed_below && segment.below > mark;
+}
+
 /* Walks over the segment from `from`. Stops at the end, or at the place to cut (p->good). */
 static int walk_segment(struct pass *p, uint64_t from)
 {
@@ -251,6 +257,9 @@ static int walk_segment(struct pass *p, uint64_t from)
     rw_scan_deinit(&p->scan);
     /* With a wrong length, the rest of a damaged batch looks like a torn one. */
     p->lost |= rc == RW_E_CORRUPT && p->damage.from < p->damage.below;
+    if (p->lost && !p->is_clean &&
+        rw_log_ends_at_mark(p->log, (struct rw_range){p->s->base, p->below}, p->mark))
+        p->below = INT64_MAX;
     end_damage(p, p->lost && p->below < INT64_MAX ? p->below : p->next);
     return rc == RW_E_CORRUPT || rc == 1 ? RW_OK : rc;
 }

@@ -5,6 +5,11 @@
 
 /* The highest witness of what was on the disk. */
 int64_t rw_log_synced_mark(const struct rw_log *log, const struct rw_log_open_args *args);
+/* For a segment that is unreadable from below the mark on: whether the log ends at the mark, as it
+ * would if the crash had also lost the later segments. The manifest must show that they were never
+ * synced. Their acknowledged records are then in the journal, which is replayed from the log end.
+ * A replica keeps those segments, because it fills the gap from other replicas. */
+bool rw_log_ends_at_mark(const struct rw_log *log, struct rw_range segment, int64_t mark);
 /* For a segment that is trusted: reads from its last index entry on. */
 RW_MUST int rw_log_find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base,
                             int64_t mark, int64_t *ret_next, bool *ret_torn);

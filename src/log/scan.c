@@ -408,6 +408,22 @@ static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
     t->by_count += rw_load_be32(p + AT_COUNT);
 }
 
+static bool is_expected_by(const struct trail *t, int64_t offset)
+{
+    return offset == t->by_delta || offset == t->by_count;
+}
+
+/* The expected offset at an unexpected position suggests that a length was corrupt. It is only a
+ * part of the corrupt batch if the header at the expected position has that offset too. */
+static int correct_trail(struct rw_scan *s, struct trail *t, uint64_t at, int64_t offset)
+{
+    struct rw_batch next;
+    const int rc = at < t->at ? peek_header(s, t->at, &next) : RW_E_CORRUPT;
+    if (rc || !is_expected_by(t, next.base_offset))
+        *t = trail_from(at, offset);
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
 /* Looks at one position behind damage. 1: the scan stands before an intact batch there. */
 static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
 {
@@ -416,13 +432,12 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
     if (rc)
         return rc;
     const int64_t offset = (int64_t)rw_load_be64(p);
-    const bool is_expected =
-        (offset == t->by_delta || offset == t->by_count) && at != s->doubted_at;
+    const bool is_expected = is_expected_by(t, offset) && at != s->doubted_at;
     const bool is_refuted =
         at == t->at && s->contiguous && t->by_delta == t->by_count && !is_expected;
     const bool is_candidate = plausible(s, p) && !is_refuted;
-    if (is_candidate && is_expected)
-        *t = trail_from(at, offset);
+    if (is_candidate && is_expected && (rc = correct_trail(s, t, at, offset)) != RW_OK)
+        return rc;
     if (at == t->at && (is_expected || p[16] == RW_BATCH_MAGIC)) /* else a length was wrong */
         follow_trail(t, at, p);
     rc = is_candidate ? try_at(s, at, offset, is_expected) : RW_E_CORRUPT;

@@ -1,0 +1,114 @@
+/* A corrupt range must end where the corruption does, because give-up discards all of it. */
+#include "log_test.h"
+
+#include "base/bytes.h"
+#include "log/checkpoint.h"
+#include "log/damage.h"
+#include "log/path.h"
+#include "log/scan.h"
+#include "sim/disk.h"
+
+enum { RECORDS = 3, SYNCED = 2 * RECORDS, LENGTH_AT = 11, MAGIC_AT = 16, VALUE_AT = 70 };
+enum fault { FLIPPED_VALUE, FLIPPED_LENGTH, TRUNCATED_BATCH, MISSING_BATCH, FAULTS };
+
+static void open_log(struct log_test *t, int64_t synced)
+{
+    struct rw_log_open_args args = {.resumes = true, .synced = synced};
+    assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &args, &t->log), RW_OK);
+}
+
+/* The first segment has three batches: an intact one, one with the fault, and one that is missing.
+ * The second segment has one batch. Only the first two batches are synced, or all four. */
+static void recover(struct log_test *t, enum fault fault, bool syncs_all)
+{
+    struct rw_path path;
+    log_test_init_sim(t, 1, false);
+    t->config.flush_messages = 1;
+    open_log(t, 0);
+    log_test_append(t, RECORDS, 1000, 20);
+    const uint64_t size = (uint64_t)rw_log_bytes(t->log);
+    log_test_append(t, RECORDS, 1000, 20);
+    assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
+    log_test_append(t, RECORDS, 1000, 20);
+    assert_int_equal(rw_log_roll(t->log), RW_OK);
+    log_test_append(t, RECORDS, 1000, 20);
+    if (syncs_all)
+        assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
+    log_test_close(t, false);
+    assert_int_equal(rw_path_of(&path, t->dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    const uint64_t kept[FAULTS] = {size, size, VALUE_AT, 0},
+                   flipped[FAULTS] = {VALUE_AT, LENGTH_AT};
+    rw_sim_disk_shorten(t->disk, path.s, size + kept[fault]);
+    if (flipped[fault])
+        assert_int_equal(rw_sim_disk_rot(t->disk, path.s, size + flipped[fault], 4), RW_OK);
+    open_log(t, SYNCED);
+}
+
+static void assert_extent(bool syncs_all, int corrupt_below, int end)
+{
+    struct log_test t;
+    struct rw_ranges damage;
+    for (enum fault fault = 0; fault < FAULTS; fault++) {
+        recover(&t, fault, syncs_all);
+        rw_log_damage(t.log, &damage);
+        assert_int_equal(rw_log_end(t.log), end);
+        assert_int_equal(damage.n, 1);
+        assert_int_equal(damage.at[0].from, RECORDS);
+        assert_int_equal(damage.at[0].below, corrupt_below);
+        log_test_deinit(&t);
+    }
+}
+
+static void unsynced_offsets_after_corruption_are_left_to_the_journal(void **state)
+{
+    (void)state;
+    assert_extent(false, SYNCED, SYNCED);
+}
+
+static void a_synced_segment_after_corruption_is_kept(void **state)
+{
+    (void)state;
+    assert_extent(true, 3 * RECORDS, 4 * RECORDS);
+}
+
+/* This needs no coincidence of eight bytes: sequence 0 and the record count read as that offset. */
+static void the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch(void **state)
+{
+    (void)state;
+    enum { SEQUENCE_AT = 53 };
+    struct log_test t;
+    struct rw_buf bytes = {0}, second = {0};
+    struct rw_file *file;
+    struct rw_scan scan;
+    const uint8_t *body;
+    bool skipped = false;
+    log_test_init_sim(&t, 1, false);
+    log_test_producer_batch(&bytes, 7, 0, 0, RECORDS, 20);
+    log_test_producer_batch(&second, 7, 0, RECORDS, RECORDS, 20);
+    assert_int_equal(rw_load_be64(bytes.p + SEQUENCE_AT), RECORDS);
+    bytes.p[SEQUENCE_AT + MAGIC_AT] = RW_BATCH_MAGIC;
+    rw_batch_set_base_offset(second.p, RECORDS);
+    rw_buf_add(&bytes, second.p, second.n);
+    assert_int_equal(rw_file_replace(&t.env, "/segment", bytes.p, bytes.n, false), RW_OK);
+    assert_int_equal(rw_vfs_open(t.env.vfs, "/segment", RW_OPEN_WRITE, &file), RW_OK);
+    rw_scan_init(&scan, file, 0, bytes.n, NULL, bytes.n);
+    rw_scan_expect(&scan, 0, INT64_MAX, true);
+    assert_int_equal(rw_scan_next_intact(&scan, &body, &skipped), 1);
+    assert_true(skipped);
+    assert_int_equal(scan.batch.base_offset, RECORDS);
+    rw_scan_deinit(&scan);
+    rw_file_close(file);
+    rw_buf_deinit(&bytes);
+    rw_buf_deinit(&second);
+    log_test_deinit(&t);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(unsynced_offsets_after_corruption_are_left_to_the_journal),
+        cmocka_unit_test(a_synced_segment_after_corruption_is_kept),
+        cmocka_unit_test(the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
