@@ -169,7 +169,8 @@ inline recover() {
     }
     for (i : 0 .. 2) {
         agree(i, best);
-        best = (HAS(heard, i) && ends[i] > ends[best] && common == ends[best] -> i : best)
+        best = (HAS(heard, i) && ends[i] > ends[best] &&
+                (common == ends[best] || (marks[i] > ends[best] && marks[i] <= ends[i] && !NO_EPOCHS(i))) -> i : best)
     }
     if
     :: HAS(lacking, best) -> assert(heard != replicas) /* or the partition would wait for good */

@@ -379,6 +379,16 @@ static void any_replica_wins_that_continues_the_best(void **test_state)
     assert_int_equal(report(c, 1, "0011", 0), 1);
 }
 
+/* Its report omits the epochs below its high watermark, so the reports have none in common. */
+static void a_replica_whose_committed_records_exceed_the_best_log_wins(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 1, "0011", 3);
+    (void)report(c, 2, "00", 1);
+    assert_int_equal(report(c, 3, "00", 1), 1);
+}
+
 static void report_trimmed(struct cluster *c, int32_t id, int64_t start, int64_t end)
 {
     struct rw_assign_replicas_to_dirs_request_epoch_end ends[] = {{0, end}};
@@ -774,6 +784,7 @@ int main(void)
         CASE(an_unfit_leader_gives_way_to_a_shorter_log),
         CASE(an_unfit_log_beats_one_that_lacks_committed_records),
         CASE(any_replica_wins_that_continues_the_best),
+        CASE(a_replica_whose_committed_records_exceed_the_best_log_wins),
         CASE(unless_it_has_missed_a_deletion),
         CASE(also_one_that_has_the_deleted_records_in_a_bucket),
         CASE(but_one_candidate_alone_may_have_lost_records),
