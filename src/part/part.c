@@ -160,10 +160,12 @@ static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
     p->holds[1].until = 0;
 }
 
-/* A candidate that is copied again is short until it has its committed records back. */
+/* A candidate that is copied again, or loses its end in a repair, is short until it has its
+ * committed records back. */
 static void take_cut(struct rw_part *p, const struct rw_part_event *e)
 {
     if (e->has_lost) {
+        compare_with_failed_log(p, e->end);
         p->has_lost = true;
         p->had = p->durable_policy ? rw_max(p->had, p->high_watermark) : 0;
     }

@@ -68,6 +68,23 @@ def _():
     assert "cause=log_failed" not in c[1].log()
 
 
+@scenario("a leader resigns if the end of its log is unreadable when a repair reopens it")
+def _():
+    c = Cluster(rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2, 3)], segment_bytes=1024)
+    written = numbered("x" * 600, 40)
+    for value in written:
+        c.write("t", [value])
+    first, *_, last = c[1].segments("t")
+    os.truncate(last, 100)
+    os.remove(first)
+    c[1].fetch("t", 0, 0)
+    c[1].says("records are missing that were on the disk")
+    c.write("t", ["next"])
+    same([*written, "next"], values(c.read("t")), "the records")
+    c.settled("t")
+
+
 @scenario("a backup repairs replicas that are all damaged in the same place")
 def _():
     c = Cluster()

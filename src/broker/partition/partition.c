@@ -362,8 +362,9 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
         found.has_hole = rw_log_is_suspect(p->log) || has_lost_epochs(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
-    if (kind == RW_PART_CUT && !p->part.is_outside)
-        found.has_lost = p->work.cut.reason == RW_CUT_ANEW && found.end < p->part.end;
+    /* A repair reopens the log, and that truncates an end which has become unreadable. */
+    if (kind == RW_PART_CUT && !p->part.is_outside && found.end < p->part.end)
+        found.has_lost = p->work.cut.reason == RW_CUT_ANEW || p->work.cut.reason == RW_CUT_MENDING;
     rw_partition_configure_log(p); /* changed while a job had it */
     rw_partition_release_memo(p);
     rw_log_use_pool(p->log, &p->shard->broker->store->pool);
