@@ -566,7 +566,7 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
     if (!rc && are_epochs_in_doubt(r, epochs_from))
         rc = rw_log_check_read_epochs(log, r->epochs_crc);
     if (!rc && r->verdict.must_confirm_end)
-        rc = rw_log_check_last_offset(log);
+        rc = rw_log_check_last_offset(log, rw_log_active(log));
     /* The checkpoint could not be written, as on a full disk. The scrubber is about to store these
      * very epochs, and a reader that comes first must get them too. */
     log->epochs_were_vouched = log->is_served && !log->is_suspect && has_epochs &&

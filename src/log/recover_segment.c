@@ -264,11 +264,30 @@ static int walk_segment(struct pass *p, uint64_t from)
     return rc == RW_E_CORRUPT || rc == 1 ? RW_OK : rc;
 }
 
+/* A corrupt offset can make a truncated segment look complete and compacted. The only evidence is
+ * then that the segment lacks a batch which its old index names. */
+static int check_against_old_index(struct rw_log *log, struct rw_segment *s, int64_t end,
+                                   struct rw_time_entry entry)
+{
+    struct rw_locate found;
+    if (!log->is_replica || log->contiguous || entry.timestamp <= 0 || entry.relative < 0 ||
+        entry.relative >= end - s->base)
+        return RW_OK;
+    const int64_t offset = s->base + entry.relative;
+    const int rc = rw_log_locate(log, s, s->size, end, offset, &found);
+    if (rw_read_has_failed(rc))
+        return rc;
+    const bool has_batch = !rc && found.at < s->size && found.batch.base_offset <= offset &&
+                           found.batch.max_timestamp == entry.timestamp;
+    return has_batch ? RW_OK : rw_log_check_last_offset(log, s);
+}
+
 int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base,
                            int64_t mark)
 {
     rw_diag(log->env->diag, RW_WARN, "log", "rebuilding the indexes of a segment",
             rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base));
+    const struct rw_time_entry old = rw_segment_stored_time_entry(s);
     rw_segment_new_indexes_aside(s, log->dir, &log->config);
     struct pass p = {.log = log,
                      .s = s,
@@ -280,6 +299,8 @@ int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t nex
                      .check = true,
                      .note = true};
     int rc = walk_segment(&p, 0);
+    if (!rc && !p.bad && p.next == next_base)
+        rc = check_against_old_index(log, s, next_base, old);
     rw_log_spill(log, s, false);
     rw_segment_note_end(s);
     rw_log_spill(log, s, true);

@@ -250,6 +250,16 @@ static struct rw_file *open_index(struct rw_segment *s, const char *suffix, bool
     return f;
 }
 
+struct rw_time_entry rw_segment_stored_time_entry(struct rw_segment *s)
+{
+    uint8_t entry[RW_TIME_ENTRY_SIZE];
+    struct rw_index_view v = {.entry_size = RW_TIME_ENTRY_SIZE};
+    v.file = open_index(s, RW_SUFFIX_TIMEINDEX, true, v.entry_size, &v.n);
+    const bool has_entry = v.n > 0 && rw_index_view_entry(&v, v.n - 1, entry);
+    rw_file_close(v.file);
+    return has_entry ? rw_time_entry_decode(entry) : (struct rw_time_entry){0};
+}
+
 /* Evenly spaced entries, always with the first and the last, into `ret`. Returns how many. */
 static uint32_t sample(const struct rw_index_view *v, uint8_t *ret)
 {

@@ -104,6 +104,8 @@ void rw_segment_load_first_timestamp(struct rw_segment *s);
  * missing or wrong, none is attached. Sets max_timestamp. `end`: first offset after the segment;
  * INT64_MAX: it is the last one. */
 bool rw_segment_load_indexes(struct rw_segment *s, bool read_only, int64_t end);
+/* The last entry of the time index file, without any check. It is zero if none can be read. */
+struct rw_time_entry rw_segment_stored_time_entry(struct rw_segment *s);
 /* Attaches new, empty index files (old ones are unlinked: who reads them has them open). A file
  * that can not be created is done without. */
 void rw_segment_new_indexes(struct rw_segment *s, const char *dir,
