@@ -115,3 +115,25 @@ bool rw_log_may_checkpoint_lag(const struct rw_log *log)
 {
     return log->may_checkpoint_lag;
 }
+
+bool rw_log_was_short(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool was_short = log->manifest.was_short;
+    rw_log_unlock(log);
+    return was_short;
+}
+
+void rw_log_set_short(struct rw_log *log, bool was_short)
+{
+    rw_log_lock(log);
+    if (log->manifest.was_short != was_short)
+        log->manifest_file.is_dirty = log->is_manifest_due = true;
+    log->manifest.was_short = was_short;
+    rw_log_unlock(log);
+}
+
+int64_t rw_log_missing_below(const struct rw_log *log)
+{
+    return log->missing_below > 0 ? log->missing_below : INT64_MAX;
+}

@@ -35,3 +35,11 @@ bool rw_log_must_be_copied(struct rw_log *log);
 RW_MUST int rw_log_demand_copy(struct rw_log *log);
 /* [R] At the open, its epochs ascended, and a full disk could explain an outdated checkpoint. */
 bool rw_log_may_checkpoint_lag(const struct rw_log *log);
+
+/* [R] This replica has lost synced records. Opening the log sets the flag if the log ends below its
+ * synced mark. Appends do not clear it, because more may be lost than the mark shows. */
+bool rw_log_was_short(struct rw_log *log);
+/* [R] The next flush stores the flag. */
+void rw_log_set_short(struct rw_log *log, bool was_short);
+/* [R] The synced mark, if it was this open that set the flag; otherwise INT64_MAX. */
+int64_t rw_log_missing_below(const struct rw_log *log);

@@ -176,6 +176,21 @@ static bool has_unsynced_deleted(const struct rw_log *log)
     return false;
 }
 
+static int store_due_manifest(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool is_due = log->is_manifest_due;
+    log->is_manifest_due = false;
+    rw_log_unlock(log);
+    const int rc = is_due ? rw_log_sync_directory(log) : RW_OK;
+    if (rc) {
+        rw_log_lock(log);
+        log->is_manifest_due = true;
+        rw_log_unlock(log);
+    }
+    return rc;
+}
+
 static int try_flush(struct rw_log *log, int64_t target)
 {
     write_epochs(log);
@@ -185,6 +200,8 @@ static int try_flush(struct rw_log *log, int64_t target)
     int rc = renames ? rw_log_rename_deleted(log) : rw_log_sync_directory(log);
     if (!rc)
         rc = rw_log_store_agreement(log);
+    if (!rc)
+        rc = store_due_manifest(log);
     return rc ? rc : flush_to(log, target);
 }
 
@@ -240,7 +257,7 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
         if (target > atomic_load(&log->end))
             target = atomic_load(&log->end);
         if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log) &&
-            log->agreeing <= log->agreed)
+            log->agreeing <= log->agreed && !log->is_manifest_due)
             break;
         if (atomic_load(&log->state)) {
             rc = RW_E_OFFLINE;

@@ -5,7 +5,8 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 
-enum { VERSION = 1, SYNCED_ALWAYS = 1, MUST_BE_COPIED = 2, NUMBERS = 6, RANGE_BYTES = 16 };
+enum { VERSION = 1, NUMBERS = 6, RANGE_BYTES = 16 };
+enum { SYNCED_ALWAYS = 1, MUST_BE_COPIED = 2, WAS_SHORT = 4 };
 enum { AT_VERSION = 4, AT_FLAGS = 5, AT_COUNTS = 6, AT_SEQUENCE = 8, AT_NUMBERS = 16 };
 enum { AT_RANGES = AT_NUMBERS + 8 * NUMBERS, AT_DELETED_BELOW = RW_MANIFEST_SLOT_BYTES - 8 };
 enum { AT_SEALED_BELOW = AT_DELETED_BELOW - 8, AT_DROPPED_BELOW = AT_SEALED_BELOW - 8 };
@@ -42,8 +43,9 @@ void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t 
                                       m->agreed_epoch, m->kafka_cleaned, m->replay_from};
     memset(ret_slot, 0, RW_MANIFEST_SLOT_BYTES);
     ret_slot[AT_VERSION] = VERSION;
-    ret_slot[AT_FLAGS] = (uint8_t)((m->is_synced_always ? SYNCED_ALWAYS : 0) +
-                                   (m->must_be_copied ? MUST_BE_COPIED : 0));
+    ret_slot[AT_FLAGS] =
+        (uint8_t)((m->is_synced_always ? SYNCED_ALWAYS : 0) +
+                  (m->must_be_copied ? MUST_BE_COPIED : 0) + (m->was_short ? WAS_SHORT : 0));
     ret_slot[AT_COUNTS] = (uint8_t)m->gaps.n;
     ret_slot[AT_COUNTS + 1] = (uint8_t)m->damage.n;
     rw_store_be64(ret_slot + AT_SEQUENCE, sequence);
@@ -72,7 +74,8 @@ static void decode_slot(const uint8_t *slot, struct rw_manifest *m)
     int64_t *const numbers[NUMBERS] = {&m->first,        &m->gaps_below,    &m->epochs_crc,
                                        &m->agreed_epoch, &m->kafka_cleaned, &m->replay_from};
     *m = (struct rw_manifest){.is_synced_always = (slot[AT_FLAGS] & (unsigned)SYNCED_ALWAYS) != 0,
-                              .must_be_copied = (slot[AT_FLAGS] & (unsigned)MUST_BE_COPIED) != 0};
+                              .must_be_copied = (slot[AT_FLAGS] & (unsigned)MUST_BE_COPIED) != 0,
+                              .was_short = (slot[AT_FLAGS] & (unsigned)WAS_SHORT) != 0};
     for (size_t i = 0; i < NUMBERS; i++)
         *numbers[i] = (int64_t)rw_load_be64(slot + AT_NUMBERS + 8 * i);
     m->dropped_below =

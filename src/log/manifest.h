@@ -34,6 +34,7 @@ struct rw_manifest {
     int64_t replay_from;
     bool is_synced_always; /* so all below its high watermark is synced, or in the journal */
     bool must_be_copied;   /* see damage.h */
+    bool was_short;        /* see damage.h */
 };
 
 /* One that promises nothing. */

@@ -433,6 +433,18 @@ static int drop_incomplete_snapshots(struct rw_log *log)
     return rw_log_drop_snapshots(log, 0, 0);
 }
 
+/* The evidence for the synced mark is about to be lowered to the new end. The metadata log, which
+ * has no resume point, records a loss in its quorum state instead. */
+static void note_short_replica(struct rw_log *log, const struct rw_log_open_args *args)
+{
+    const int64_t mark = rw_max(args->recovery_point, args->synced);
+    if (!log->is_replica || !args->resumes || log->read_only || log->manifest.was_short ||
+        rw_max(atomic_load(&log->end), args->start_offset) >= mark)
+        return;
+    log->missing_below = mark;
+    rw_log_set_short(log, true);
+}
+
 static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
     const bool cleaned = log->manifest.kafka_cleaned >= 0;
@@ -441,6 +453,8 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
         rc = replace_missing_first(r, args->start_offset);
     if (!rc)
         rc = load_segments(log, args, r);
+    if (!rc)
+        note_short_replica(log, args);
     /* A compaction may have run meanwhile. RW_E_NOT_FOUND makes rw_log_open() try again. */
     if (!rc && log->read_only && !rw_log_is_marked_contiguous(log))
         rc = log->contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);

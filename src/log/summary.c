@@ -81,8 +81,8 @@ int rw_log_close_traced(struct rw_log *log, struct rw_log_traces *ret_traces)
     const struct rw_env *env = log->env;
     const int64_t base = rw_log_active(log)->base;
     const uint64_t size = rw_log_active(log)->size;
-    const bool is_to_open =
-        rw_log_first_txn(log) >= 0 || rw_log_is_damaged(log) || rw_log_must_be_copied(log);
+    const bool is_to_open = rw_log_first_txn(log) >= 0 || rw_log_is_damaged(log) ||
+                            rw_log_must_be_copied(log) || rw_log_was_short(log);
     struct rw_path dir;
     int n = snprintf(dir.s, sizeof(dir.s), "%s", log->dir);
     int rc = rw_log_close(log, true);

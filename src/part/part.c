@@ -121,6 +121,7 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
 static void take_positions(struct rw_part *p, const struct rw_part_event *e, int64_t high_watermark)
 {
     p->recovered = true;
+    p->was_short |= e->was_short;
     p->start = p->deleted = e->start;
     p->local_start = rw_max(e->start, e->local_start);
     p->end = p->epoch_start = e->end;
@@ -323,8 +324,10 @@ static void review_log(struct rw_part *p)
     const bool is_given_up =
         is_alone(p) || p->isr.recovering || (p->is_outside && p->role != RW_PART_NONE);
     p->had = is_given_up ? 0 : p->had;
-    p->was_short = (p->was_short || p->has_lost) && p->role != RW_PART_LEADER &&
-                   p->told_epoch != p->leader_epoch;
+    /* Only an election or the return to the ISR proves that it has all committed records. The high
+     * watermark of a new leader may be too low for that. */
+    const bool is_trusted = p->role != RW_PART_NONE && !p->is_doubted && !rw_part_is_short(p);
+    p->was_short = (p->was_short || p->has_lost) && !is_given_up && !is_trusted;
     p->has_lost &= !is_given_up && !p->is_doubted;
     p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->local_start == p->end));
 }

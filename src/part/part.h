@@ -57,7 +57,7 @@ struct rw_part {
     bool awaits_others; /* there are candidates that are not in sync */
     bool is_filling;    /* its log was empty, and it has not been a candidate since */
     bool has_lost;      /* records that were durable, and the controller does not doubt it yet */
-    bool was_short;     /* it had lost some, and has neither led nor followed since */
+    bool was_short;     /* it lost some, and may still lack them; stored with the log */
     bool has_hole;      /* before its end, which only a new copy of the log can mend */
     bool must_agree;
     bool yields;         /* leader: it takes no more records in this epoch; see handback.h */
@@ -109,6 +109,7 @@ struct rw_part_event {
     int64_t now_ms; /* monotonic */
     int64_t start, local_start, end, durable, high_watermark, everywhere, first_unstable;
     bool has_markers, has_lost, has_hole;
+    bool was_short; /* RW_PART_RECOVERED, RW_PART_CUT: the stored flag */
     enum rw_part_role role;
     int32_t leader, leader_epoch;
     bool is_outside, is_doubted, awaits_others;

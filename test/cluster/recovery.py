@@ -172,6 +172,36 @@ def _():
     is_whole_everywhere(c, "t", ["acknowledged"])
 
 
+@scenario("a loss is remembered across restarts, until the replica is in sync again")
+def _():
+    c = Cluster(rollway_recovery_wait_ms=0)
+    written = {d: write_segments(c, d.__name__) for d in (cut_the_end, remove_the_folder)}
+
+    def leaders():
+        return {c.partitions(d.__name__)[0].leader for d in written}
+
+    stop_in_turn(c)
+    for damage in written:
+        damage(c[3], damage.__name__)
+    write_file(c[3].data + "/replication-offset-checkpoint", "0\n0\n")
+    start(c, c[3])
+    until(lambda: leaders() == {-1}, "a short log leads")
+    for end in (c[3].kill, c[3].stop):
+        end()
+        start(c, c[3])
+        stays(lambda: leaders() == {-1}, "a short log leads after a restart", 2)
+    start(c, c[1], c[2])
+    for damage, records in written.items():
+        is_whole_everywhere(c, damage.__name__, records)
+        c.settled(damage.__name__)
+    step("with its records back, node 3 needs no other replica after a crash")
+    c[1].stop()
+    c[2].stop()
+    c[3].kill()
+    start(c, c[3])
+    until(lambda: leaders() == {3}, "node 3 still counts as short")
+
+
 @scenario("all are killed, and each has lost records of other topics")
 def _():
     c = Cluster(voters=3)

@@ -13,6 +13,7 @@
  */
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/store.h"
 
@@ -97,11 +98,13 @@ void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition 
 {
     int64_t offsets[RW_CHECKPOINTS];
     struct rw_summary_entry entry = {.topic_id = p->topic_id, .partition = p->index};
-    if (!p->files.exist && p->part.had > 0) { /* the next start misses them too */
+    /* The next start must miss the directory too. */
+    if (!p->files.exist && (p->part.had > 0 || p->part.was_short)) {
+        const int64_t had = rw_max(p->part.had, 0);
         add_offsets(set, p->topic, p->index,
-                    (int64_t[RW_CHECKPOINTS]){[RW_CHECKPOINT_HIGH_WATERMARK] = p->part.had});
+                    (int64_t[RW_CHECKPOINTS]){[RW_CHECKPOINT_HIGH_WATERMARK] = had});
         rw_log_summary_init(&entry.summary);
-        entry.summary.end = p->part.had;
+        entry.summary.end = rw_max(had, 1);
         add_summary(set, &entry);
     }
     if (!p->files.exist)

@@ -407,7 +407,8 @@ static struct rw_files_use use_of(const struct rw_partition *p)
     const bool is_unsynced = p->part.durable < p->part.end;
     return (struct rw_files_use){
         .wanted = !p->part.recovered || !rw_list_empty(&p->for_log) || writes || is_unsynced ||
-                  p->overdue || rw_part_can_agree(&p->part),
+                  p->overdue || rw_part_can_agree(&p->part) ||
+                  rw_partition_must_store_short_flag(p),
         .busy = p->held || !rw_list_empty(&p->due) || (p->log && !rw_flusher_idle(&p->flusher)),
         .in_journal = rw_journal_may_have(p),
         .offline = p->part.offline};

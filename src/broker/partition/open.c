@@ -3,6 +3,7 @@
 
 #include "broker/partition/cold.h"
 #include "log/create.h"
+#include "log/damage.h"
 #include "log/judge.h"
 #include "log/reopen.h"
 #include "log/segment.h"
@@ -105,6 +106,19 @@ static void delete_expired(const struct rw_partition *p)
                 rw_kv_code("result", rc));
 }
 
+/* A log is not short if the journal had all that its segments have lost. */
+static int replay_journal(struct rw_partition *p)
+{
+    struct rw_journal_recovery *journal = p->shard->broker->store->journal_recovery;
+    const int64_t missing_below = rw_log_missing_below(p->work.log);
+    int rc = rw_journal_recovery_fill(journal, &p->work.log, p->index);
+    if (rc == RW_OK)
+        rc = rw_journal_recovery_restore(journal, p->work.log, p->index);
+    if (rc == RW_OK && rw_log_end(p->work.log) >= missing_below)
+        rw_log_set_short(p->work.log, false);
+    return rc;
+}
+
 static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
 {
     const struct rw_store *store = p->shard->broker->store;
@@ -139,15 +153,15 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
         p->work.code = RW_E_IO;
     if (p->work.code == RW_OK)
         p->work.code = check_end(p, p->work.log);
+    if (p->work.code == RW_OK && rw_log_was_short(p->work.log))
+        p->work.code = rw_log_store_damage(p->work.log);
     /* A recovery point above the end must go before the log grows past it with other records: after
      * the next crash it would be taken for their proof. */
     if (p->work.code == RW_OK && args.recovery_point > rw_log_end(p->work.log))
         p->work.code = rw_log_dir_set_checkpoint(store->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic,
                                                  p->index, rw_log_end(p->work.log));
     if (p->work.code == RW_OK && p->journal.needs_restore)
-        p->work.code = rw_journal_recovery_fill(store->journal_recovery, &p->work.log, p->index);
-    if (p->work.code == RW_OK && p->journal.needs_restore)
-        p->work.code = rw_journal_recovery_restore(store->journal_recovery, p->work.log, p->index);
+        p->work.code = replay_journal(p);
     /* After a crash the end of the log may be in the page cache only. It was shown and acknowledged
      * before; it must be durable before anybody is told where the log ends. */
     if (p->work.code == RW_OK && rw_log_durable(p->work.log) < rw_log_end(p->work.log))

@@ -184,6 +184,17 @@ static void store_agreement(struct rw_partition *p)
     rw_flusher_request(&p->flusher);
 }
 
+static void store_short_flag(struct rw_partition *p)
+{
+    if (!p->log) {
+        rw_partition_files_step(p, RW_FILES_LOOK);
+        return;
+    }
+    p->found.was_short = p->part.was_short;
+    rw_log_set_short(p->log, p->part.was_short);
+    rw_flusher_request(&p->flusher);
+}
+
 void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_out out;
@@ -202,6 +213,8 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
         rw_partition_request_sync(p);
     if (p->part.must_agree && rw_part_can_agree(&p->part) && !rw_partition_is_leaving(p))
         store_agreement(p);
+    if (rw_partition_must_store_short_flag(p) && !rw_partition_is_leaving(p))
+        store_short_flag(p);
     if (out.returned)
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, -1);
     if (out.failed) {
@@ -362,6 +375,10 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
         found.has_hole = rw_log_is_suspect(p->log) || has_lost_epochs(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
+    found.was_short = p->found.was_short = rw_log_was_short(p->log);
+    /* A crash may have come after the log was set aside, and before the new one got the flag. */
+    found.was_short |=
+        kind == RW_PART_RECOVERED && p->work.has_former && found.local_start == found.end;
     /* A repair reopens the log, and that truncates an end which has become unreadable. */
     if (kind == RW_PART_CUT && !p->part.is_outside && found.end < p->part.end)
         found.has_lost = p->work.cut.reason == RW_CUT_ANEW || p->work.cut.reason == RW_CUT_MENDING;

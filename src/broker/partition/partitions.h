@@ -98,6 +98,7 @@ struct rw_partition {
         bool is_summarized; /* at the start, a summary said that it has had records */
         bool is_traced;     /* the summary's traces are theirs */
         int64_t recovery_point, start, high_watermark;
+        bool was_short;                    /* rw_log_was_short(), also while the log is closed */
         uint64_t removals, deletion_round; /* which must be over before it gets files; tidy.c */
     } found;
     /* The one job that works on the files. */

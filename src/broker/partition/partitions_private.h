@@ -166,6 +166,12 @@ static inline bool rw_is_shortage(int code)
     return code == RW_E_FULL || code == RW_E_LIMIT || code == RW_E_NOMEM;
 }
 
+static inline bool rw_partition_must_store_short_flag(const struct rw_partition *p)
+{
+    return p->part.was_short != p->found.was_short && p->part.recovered && !p->part.offline &&
+           (p->log || p->files.exist);
+}
+
 /* ---- idle.c ---- */
 
 void rw_idle_start(struct rw_partitions *ps);

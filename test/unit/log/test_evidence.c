@@ -512,6 +512,28 @@ static void repairing_a_header_never_removes_the_only_copy(void **state)
     }
 }
 
+static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
+{
+    (void)state;
+    struct log_test t;
+    const struct rw_log_open_args args = {.is_replica = true, .recovery_point = END - RECORDS};
+    for (int synced = END - RECORDS; synced <= END; synced += RECORDS) {
+        fill(&t, END);
+        flip(&t, END - RECORDS, OFFSET_AT, 4);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = synced});
+        assert_int_equal(rw_log_end(t.log), END - RECORDS);
+        log_test_close(&t, false);
+        open_log(&t, args);
+        assert_int_equal(rw_log_was_short(t.log), synced == END);
+        rw_log_set_short(t.log, false);
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        log_test_close(&t, false);
+        open_log(&t, args);
+        assert_false(rw_log_was_short(t.log));
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +557,7 @@ int main(void)
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
+        cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

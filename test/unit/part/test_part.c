@@ -252,6 +252,24 @@ static void test_a_short_log_stays_so_until_nobody_counts_on_it(void **state)
     assert_false(rw_part_is_short(&p));
 }
 
+static void test_a_loss_is_remembered_until_the_replica_is_trusted_or_no_candidate(void **state)
+{
+    (void)state;
+    const struct rw_part_event ends[] = {{.role = RW_PART_FOLLOWER},
+                                         {.role = RW_PART_LEADER},
+                                         {.role = RW_PART_FOLLOWER, .is_outside = true}};
+    for (int i = 0; i < 6; i++) {
+        struct rw_part p =
+            restarted((struct rw_part_event){.has_lost = i < 3, .was_short = i >= 3});
+        assign(&p, (struct rw_part_event){.role = RW_PART_NONE, .is_doubted = true});
+        assign(&p, (struct rw_part_event){.role = RW_PART_FOLLOWER, .is_doubted = true});
+        step(&p, (struct rw_part_event){RW_PART_TOLD, .high_watermark = 10});
+        assert_true(p.was_short);
+        assign(&p, ends[i % 3]);
+        assert_false(p.was_short);
+    }
+}
+
 static void test_a_log_is_being_filled_across_a_restart(void **state)
 {
     (void)state;
@@ -393,6 +411,7 @@ int main(void)
         cmocka_unit_test(test_open_transaction_bounds_committed_readers),
         cmocka_unit_test(test_random_walk),
         cmocka_unit_test(test_a_short_log_stays_so_until_nobody_counts_on_it),
+        cmocka_unit_test(test_a_loss_is_remembered_until_the_replica_is_trusted_or_no_candidate),
         cmocka_unit_test(test_a_log_is_being_filled_across_a_restart),
         cmocka_unit_test(test_a_candidate_is_short_while_it_is_copied_again),
         cmocka_unit_test(test_a_follower_checkpoints_only_what_it_has_synced),
