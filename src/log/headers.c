@@ -101,7 +101,7 @@ static int compare_with_file(const struct rw_log *log, struct rw_buf *text, bool
     return rc == RW_E_NOMEM || rc == RW_E_IO ? rc : RW_OK;
 }
 
-static int mark_suspect(struct rw_log *log, int64_t offset, const char *why)
+int rw_log_mark_suspect(struct rw_log *log, int64_t offset, const char *why)
 {
     rw_diag(log->env->diag, RW_ERROR, "log", why, rw_kv_str("dir", log->dir),
             rw_kv_int("offset", offset));
@@ -126,8 +126,9 @@ int rw_log_check_read_epochs(struct rw_log *log, int64_t crc)
     rw_buf_deinit(&text);
     if (rc || (agrees && !log->epochs.went_back))
         return rc;
-    return mark_suspect(log, atomic_load(&log->end),
-                        "nothing confirms the leader epochs of the batches below this offset");
+    return rw_log_mark_suspect(
+        log, atomic_load(&log->end),
+        "nothing confirms the leader epochs of the batches below this offset");
 }
 
 int rw_log_check_last_offset(struct rw_log *log, const struct rw_segment *s)
@@ -143,6 +144,6 @@ int rw_log_check_last_offset(struct rw_log *log, const struct rw_segment *s)
     }
     rw_scan_deinit(&scan);
     if (rc == RW_E_CORRUPT || rc == RW_E_SHORT || (!rc && follows_gap))
-        return mark_suspect(log, next, "nothing confirms the offsets of the last batch");
+        return rw_log_mark_suspect(log, next, "nothing confirms the offsets of the last batch");
     return rc;
 }

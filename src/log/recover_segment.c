@@ -124,6 +124,22 @@ static bool has_denied_epoch(const struct pass *p)
            !rw_log_epoch_is_true(p->log, &p->scan.batch);
 }
 
+/* 1: the batch stays; 0: the log ends before it; or an error. Below the mark, it and the batches
+ * after it may be the last intact copy, but it is unknown whether it or the cache is right. The
+ * metadata log, which has no resume point, cannot be copied again like a partition. */
+static int judge_denied_epoch(const struct pass *p)
+{
+    const int64_t last = rw_batch_last_offset(&p->scan.batch);
+    const bool must_stay = p->log->is_replica && p->log->resumes && last < p->mark;
+    if (must_stay && p->log->is_suspect)
+        return 1;
+    int rc = rw_log_find_later_epoch(p->log, &p->scan);
+    if (rc || !must_stay)
+        return rc;
+    rc = rw_log_mark_suspect(p->log, last, "nothing confirms the leader epoch of a batch");
+    return rc ? rc : 1;
+}
+
 /* Neither a later segment nor the recovery point vouches for its offset. */
 static bool follows_unknown_gap(const struct pass *p)
 {
@@ -165,10 +181,10 @@ static int check_one(struct pass *p)
     if (rc == RW_E_CORRUPT)
         rc = judge_bad_batch(p, &is_damaged);
     const bool is_denied = (rc == RW_OK || is_damaged) && has_denied_epoch(p);
-    const int later = is_denied ? rw_log_find_later_epoch(p->log, &p->scan) : 0;
-    if (later < 0)
-        return later;
-    if (is_denied && !later) {
+    const int is_kept = is_denied ? judge_denied_epoch(p) : 1;
+    if (is_kept < 0)
+        return is_kept;
+    if (!is_kept) {
         /* Damage before it stays as far as its epochs are known. The journal goes on from there. */
         if (p->next < epochs_known_below(p)) {
             p->next = epochs_known_below(p);

@@ -232,6 +232,8 @@ RW_MUST int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s,
 /* While opening, after the epochs were read from the batches because the file does not have the
  * checksum `crc`. A replica is suspect unless one of these two agrees with the batches. */
 RW_MUST int rw_log_check_read_epochs(struct rw_log *log, int64_t crc);
+/* While opening. Logs `why`, and notes durably that the replica must be copied again. */
+RW_MUST int rw_log_mark_suspect(struct rw_log *log, int64_t offset, const char *why);
 /* While opening. A replica is suspect unless the last batch of s continues the one before it. */
 RW_MUST int rw_log_check_last_offset(struct rw_log *log, const struct rw_segment *s);
 /* The cache vouches for this batch's epoch at its offset, so it is the one that the log has there.

@@ -136,6 +136,33 @@ static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment
     }
 }
 
+static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **state)
+{
+    (void)state;
+    enum { EPOCH_AT = 15 };
+    struct log_test t;
+    struct rw_path path;
+    struct rw_buf batch = {0};
+    struct rw_append_info info;
+    log_test_init_sim(&t, 1, false);
+    t.config.flush_messages = 1;
+    open_log(&t, 0);
+    log_test_producer_batch(&batch, 7, 0, 0, RECORDS, 20);
+    const struct rw_append_args append = {.as_leader = true, .now_ms = 1000};
+    assert_int_equal(rw_log_append(t.log, batch.p, batch.n, &append, &info), RW_OK);
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(t.disk, path.s, EPOCH_AT, 0x20), RW_OK);
+    const struct rw_log_open_args args = {
+        .resumes = true, .is_replica = true, .committed = RECORDS};
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+    assert_int_equal(rw_log_end(t.log), RECORDS);
+    assert_true(rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log));
+    rw_buf_deinit(&batch);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +170,7 @@ int main(void)
         cmocka_unit_test(a_synced_segment_after_corruption_is_kept),
         cmocka_unit_test(the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment),
+        cmocka_unit_test(a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
