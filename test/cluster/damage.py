@@ -134,6 +134,12 @@ def keys_of(c):
     return [(r.key, r.value) for r in c.read("t") if r.key != "filler"]
 
 
+def make_former_copy(node):
+    folder = node.data + "/t-0"
+    with open(folder + "/partition.metadata") as f:
+        os.rename(folder, f"{folder}.{f.read().split()[-1]}-stray")
+
+
 def leave_only_a_former_copy(delete_retention_ms, compacted):
     """Broker 1 compacts a key away, and loses the segment that had its value. Broker 2 has never
     compacted, and is copied anew."""
@@ -153,9 +159,7 @@ def leave_only_a_former_copy(delete_retention_ms, compacted):
     c.settled("t")
     c[1].stop()
     os.remove(c[1].segments("t")[0])
-    folder = c[2].data + "/t-0"
-    with open(folder + "/partition.metadata") as f:
-        os.rename(folder, f"{folder}.{f.read().split()[-1]}-stray")
+    make_former_copy(c[2])
     c[1].start()
     c.formed()
     c.settled("t", {0: 1})  # only a leader takes a former copy's batches
@@ -171,6 +175,37 @@ def _():
     order = re.search(r"topic give-up t -p 0 --offsets 0-\d+", str(health(c)["problems"]))
     c.rollway(*order[0].split(), "--yes")
     assert ("kept", "alive") in keys_of(c)
+
+
+@scenario("a corrupt former copy does not keep a leader from being copied again", long=True)
+def _():
+    c = Cluster(start=False, log_cleaner_backoff_ms=50)
+    c[1].keys["log.cleaner.enable"] = c[2].keys["log.cleaner.enable"] = "false"
+    c.start()
+    c.create("t", [(1, 2, 3)], cleanup_policy="compact", segment_bytes=16384,
+             min_cleanable_dirty_ratio=0.01, delete_retention_ms=100, min_insync_replicas=1)
+    for key, value in [("deleted", "x" * 500), ("kept", "alive"), ("deleted", None)]:
+        c.write("t", [value], key=key)
+
+    def has_dropped_tombstone():
+        c.write("t", ["x" * 10000], key="filler")
+        return b"deleted" not in content(c[3])
+    until(has_dropped_tombstone, "no compaction")
+    for node in (3, 2, 1):
+        c[node].stop()
+    step("the leader loses two batches, of which the former copy has only the first")
+    remainder = content(c[1]).partition(b"alive")[2] + b"\0"
+    with open(c[1].segments("t")[0], "wb") as f:
+        f.write(b"\xa5" * 100 + remainder)
+    overwrite(c[2], "alive", 0, 1)
+    make_former_copy(c[2])
+    c[1].start()
+    c[2].start()
+    c[2].says("cannot copy a partition")
+    c[3].start()
+    c[1].says("began a log anew")
+    c.settled("t")
+    same([("kept", "alive")], keys_of(c))
 
 
 @scenario("a value that a repair brings back goes again before its tombstone")

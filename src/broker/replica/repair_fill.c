@@ -151,6 +151,8 @@ static void splice_batches(struct rw_repair *r)
             r->backup.why = "the backup was compacted differently, so deleted keys could come back";
         else
             r->obstacles.could_revive = true;
+        /* A new copy from that replica needs no mixing, even if a former copy answered first. */
+        r->obstacles.do_not_fit |= r->source == RW_FROM_REPLICA;
         rw_repair_ask_another(r);
         return;
     }
