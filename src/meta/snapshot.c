@@ -77,8 +77,10 @@ static int snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic
         if (rw_meta_snapshot_partition(t, i, list))
             return RW_E_NOMEM;
     const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(t->name), t->id};
-    if (t->untiered_at && rw_meta_level(meta) >= RW_LEVEL_COLD &&
-        snapshot_untiering(&of, t->untiered_at, list))
+    /* A single node can have tiered topics at any level. */
+    const bool knows_tiering =
+        rw_meta_level(meta) >= RW_LEVEL_COLD || rw_settings_are_tiered(t->configs, t->n_configs);
+    if (t->untiered_at && knows_tiering && snapshot_untiering(&of, t->untiered_at, list))
         return RW_E_NOMEM;
     return snapshot_configs(of, t->configs, t->n_configs, list);
 }

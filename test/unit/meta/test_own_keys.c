@@ -64,17 +64,32 @@ static void they_and_a_reassignment_outlast_a_snapshot(void **test_state)
     cluster_deinit(&copy);
 }
 
-static void a_snapshot_tells_when_tiering_was_switched_off(void **test_state)
+static void assert_snapshot_keeps_untiered_at(struct cluster *c)
 {
-    struct cluster *c = *test_state;
     struct cluster copy;
-    c->rig.meta.level = RW_LEVEL_COLD;
     ((struct rw_meta_topic *)(uintptr_t)topic(c))->untiered_at = 60;
     cluster_init(&copy);
     commit(&copy, rw_meta_snapshot(&c->rig.meta, &copy.rig.list));
     assert_int_equal(topic(&copy)->untiered_at, 60);
-    assert_int_equal(topic(&copy)->n_configs, 0);
+    assert_int_equal(topic(&copy)->n_configs, topic(c)->n_configs);
     cluster_deinit(&copy);
+}
+
+static void a_snapshot_tells_when_tiering_was_switched_off(void **test_state)
+{
+    struct cluster *c = *test_state;
+    c->rig.meta.level = RW_LEVEL_COLD;
+    assert_snapshot_keeps_untiered_at(c);
+}
+
+static void it_does_at_any_level_if_tiering_is_on_again(void **test_state)
+{
+    struct cluster *c = *test_state;
+    const struct rw_meta_resource of = {TOPIC, RW_STR_LIT("t"), topic(c)->id};
+    c->rig.meta.level = 0;
+    commit(c, rw_meta_add_config(&c->rig.list, &of, RW_STR_LIT("remote.storage.enable"),
+                                 RW_STR_LIT("true")));
+    assert_snapshot_keeps_untiered_at(c);
 }
 
 int main(void)
@@ -83,6 +98,7 @@ int main(void)
         WITH(three_brokers, both_names_mean_the_same),
         WITH(three_brokers, they_and_a_reassignment_outlast_a_snapshot),
         WITH(three_brokers, a_snapshot_tells_when_tiering_was_switched_off),
+        WITH(three_brokers, it_does_at_any_level_if_tiering_is_on_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
