@@ -315,8 +315,8 @@ int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t nex
                      .check = true,
                      .note = true};
     int rc = walk_segment(&p, 0);
-    if (!rc && !p.bad && p.next == next_base)
-        rc = check_against_old_index(log, s, next_base, old);
+    if (!rc && !p.bad && (p.next == next_base || next_base == INT64_MAX))
+        rc = check_against_old_index(log, s, p.next, old);
     rw_log_spill(log, s, false);
     rw_segment_note_end(s);
     rw_log_spill(log, s, true);

@@ -4,9 +4,8 @@
 #include "base/bytes.h"
 #include "log/checkpoint.h"
 #include "log/damage.h"
-#include "log/manifest.h"
 #include "log/path.h"
-#include "log/scan.h"
+#include "log/state.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 3, SYNCED = 2 * RECORDS, LENGTH_AT = 11, MAGIC_AT = 16, VALUE_AT = 70 };
@@ -120,6 +119,7 @@ static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment
         const uint64_t size = (uint64_t)rw_log_bytes(t.log);
         log_test_append(&t, LOST, lost_batch_is_newer ? 2000 : 500, 20);
         assert_int_equal(rw_log_roll(t.log), RW_OK);
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, RECORDS + LOST), RW_OK);
         log_test_append(&t, RECORDS, 3000, 20);
         const struct rw_log_open_args args = {
             .resumes = true, .is_replica = true, .recovery_point = rw_log_end(t.log)};
@@ -128,12 +128,35 @@ static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment
         rw_sim_disk_shorten(t.disk, path.s, size);
         if (is_flipped)
             assert_int_equal(rw_sim_disk_rot(t.disk, path.s, OFFSET_AT, LOST), RW_OK);
-        /* The manifest would rule out gaps, since this log was never compacted. */
-        assert_int_equal(rw_file_remove_in(&t.env, t.dir, RW_MANIFEST_NAME), RW_OK);
         assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
         assert_int_equal(rw_log_must_be_copied(t.log), is_flipped);
         log_test_deinit(&t);
     }
+}
+
+static void a_flipped_offset_does_not_hide_the_loss_of_the_last_segment(void **state)
+{
+    (void)state;
+    enum { OFFSET_AT = 7, LOST = 8 };
+    struct log_test t;
+    struct rw_path path;
+    log_test_init_sim(&t, 1, false);
+    t.config.cleanup_compact = true;
+    open_log(&t, 0);
+    log_test_append(&t, RECORDS, 1000, 20);
+    assert_int_equal(rw_log_roll(t.log), RW_OK);
+    assert_int_equal(rw_log_admit_gaps_durably(t.log, RECORDS), RW_OK);
+    log_test_append(&t, LOST, 2000, 20);
+    log_test_close(&t, true);
+    assert_int_equal(rw_path_of(&path, t.dir, RECORDS, RW_SUFFIX_LOG, NULL), RW_OK);
+    rw_sim_disk_lose(t.disk, path.s);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(t.disk, path.s, OFFSET_AT, LOST), RW_OK);
+    const struct rw_log_open_args args = {
+        .resumes = true, .is_replica = true, .clean = true, .recovery_point = RECORDS + LOST};
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+    assert_true(rw_log_must_be_copied(t.log));
+    log_test_deinit(&t);
 }
 
 static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **state)
@@ -170,6 +193,7 @@ int main(void)
         cmocka_unit_test(a_synced_segment_after_corruption_is_kept),
         cmocka_unit_test(the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment),
+        cmocka_unit_test(a_flipped_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
