@@ -52,13 +52,20 @@ static int sync_parent(const struct rw_log *log, struct rw_dir_syncs *syncs, uin
     return rc;
 }
 
+/* Recovery cannot tell a partition replica that never had a manifest from one that has lost it, and
+ * would distrust its records. So this also holds if an earlier attempt has made the directory. */
+static bool needs_manifest(const struct rw_log *log)
+{
+    return log->is_new || (log->is_replica && log->resumes && rw_log_end(log) == 0);
+}
+
 int rw_log_finish_creation(struct rw_log *log, const struct rw_log_hints *hints,
                            uint64_t syncs_before)
 {
     int rc = prepare_epochs(log, hints);
     if (!rc)
         rc = rw_log_sync_manifest(log);
-    if (!rc && log->manifest_file.is_dirty && log->is_new)
+    if (!rc && log->manifest_file.is_dirty && needs_manifest(log))
         rc = RW_E_FULL; /* a log without records waits for room, as it does for its other files */
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);

@@ -138,12 +138,39 @@ static void power_cut_at_every_step(void **state)
             assert_true(step < 100);
 }
 
+static void refuse_manifest_and_epochs(void *disk, enum rw_sim_op op, const char *path)
+{
+    if (op == RW_SIM_OP_WRITE && (strstr(path, RW_MANIFEST_NAME) || strstr(path, RW_EPOCHS_NAME)))
+        rw_sim_disk_arm(disk, &(struct rw_sim_faults){.full_at = 1});
+}
+
+/* The second attempt finds the directory that the first one made. */
+static void a_creation_that_is_retried_on_a_full_disk_leaves_no_suspect_log(void **state)
+{
+    (void)state;
+    struct fixture f;
+    init(&f, 1);
+    f.t.config.cleanup_compact = true;
+    rw_sim_disk_watch(f.t.disk, refuse_manifest_and_epochs, f.t.disk);
+    assert_int_equal(create(&f, f.t.dir, &f.t.log), RW_E_FULL);
+    if (create(&f, f.t.dir, &f.t.log) == RW_E_FULL) {
+        rw_sim_disk_watch(f.t.disk, NULL, NULL);
+        assert_int_equal(create(&f, f.t.dir, &f.t.log), RW_OK);
+    }
+    assert_int_equal(append_durably(&f.t, 0), RW_OK);
+    rw_sim_disk_watch(f.t.disk, NULL, NULL);
+    cut_power_and_recover(&f.t, 1);
+    assert_int_equal(rw_log_end(f.t.log), 2);
+    log_test_deinit(&f.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(syncs_besides_that_of_the_first_record),
         cmocka_unit_test(only_a_successful_sync_after_the_mkdir_is_shared),
         cmocka_unit_test(power_cut_at_every_step),
+        cmocka_unit_test(a_creation_that_is_retried_on_a_full_disk_leaves_no_suspect_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
