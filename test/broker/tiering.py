@@ -111,8 +111,9 @@ def _():
     same(made, values(b.read("t")))
 
 
-@scenario("damage in a segment that the bucket has is filled from there")
-def _():
+@scenario("damage in a segment that the bucket has is filled from there", False)
+@scenario("it is also filled from an object that has no row", True)
+def _(loses_rows):
     b = Tiered("log.retention.check.interval.ms=3600000")
     b.create("t", **{**TIERED, "local_retention_bytes": 1 << 30}, remote_copy_lag_ms=0)
     made = b.fill()
@@ -120,6 +121,8 @@ def _():
     b.stop()
     with open(b.segments("t")[1], "r+b") as f:
         os.pwrite(f.fileno(), b"damage", 200)
+    if loses_rows:
+        os.remove(b.rows)
     b.start()
     until(lambda: b.end("t", 0, LOCAL_START) > 0, "the damaged segment stays")
     same(made, values(b.read("t")))

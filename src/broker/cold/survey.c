@@ -155,7 +155,7 @@ static int sort_out(struct rw_cold_survey *v, const struct rw_cold_surveyor *s,
         name->to > rw_partition_uncopied(t->partition))
         rw_tails_see(t, name);
     return is_own && !v->is_partial && !name->is_tail && rw_cold_is_usable(name, s) &&
-                   name->from >= s->local_start && name->to > rw_partition_uncopied(t->partition)
+                   name->to > rw_partition_uncopied(t->partition)
                ? rw_cold_listing_add(&t->ahead, name)
                : RW_OK;
 }

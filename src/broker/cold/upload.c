@@ -5,7 +5,8 @@
  *
  * Where the bucket has an object that goes on from the rows, left by the last leader or by a PUT
  * whose answer was lost, the same offsets are packed under its name and nothing is put. Packing is
- * deterministic, so reading it back shows whether it has these very records.
+ * deterministic, so reading it back shows whether it has these very records. If the log is corrupt
+ * there, the object may be the last copy, and its leader epoch must serve as that proof instead.
  */
 #include "broker/cold/tier_private.h"
 
@@ -23,6 +24,8 @@
 #include "broker/search/hooks.h"
 #include "cold/budget.h"
 #include "env/store.h"
+#include "log/damage.h"
+#include "log/scrub.h"
 #include "meta/log_topics.h"
 #include "search/index/of_object.h"
 
@@ -48,6 +51,7 @@ struct rw_cold_upload {
     struct rw_timer watch; /* while it calls */
     int64_t called_us;
     char key[RW_COLD_NAME_SIZE];
+    uint8_t header[RW_COLD_HEADER_SIZE];
     uint32_t tables_crc, body_crc;
     int code;
     atomic_bool stop;
@@ -242,6 +246,28 @@ static void read_back(struct rw_cold_upload *u)
     read_chunk(u, 0);
 }
 
+static void header_came(struct rw_bucket_call *call)
+{
+    struct rw_cold_upload *u = RW_CONTAINER(call, struct rw_cold_upload, call);
+    u->is_calling = false;
+    if (call->code || !rw_tier_is_current(u->tier))
+        fail(u, "%s", call->code ? failure_of(u) : "canceled");
+    else if (rw_cold_header_read(rw_slice(u->header, sizeof(u->header)), &u->row.object) ||
+             !rw_cold_name_eq(&u->adopted, &u->row.object.name))
+        mismatch(u);
+    else
+        read_back(u);
+}
+
+static void adopt_without_packing(struct rw_cold_upload *u)
+{
+    rw_cold_turn_packed(&u->turn, 0, 0);
+    rw_cold_name_format(&u->adopted, u->key);
+    const struct rw_bucket_call get = {
+        .verb = RW_BUCKET_GET, .into = u->header, .n = sizeof(u->header), .done = header_came};
+    call_bucket(u, get, sizeof(u->header));
+}
+
 /* ---- 2. put ---- */
 
 static void object_put(struct rw_bucket_call *call)
@@ -388,8 +414,8 @@ static struct rw_cold_name take_ahead(struct rw_tier *t, int64_t from)
     struct rw_cold_name *best = NULL, taken = {0};
     for (size_t i = 0; i < t->ahead.n && t->mismatches < MISMATCHES_MAX; i++) {
         struct rw_cold_name *name = &t->ahead.names[i];
-        if (name->from >= part->local_start && name->from <= from && from < name->to &&
-            name->to <= rw_part_last_stable(part) && (!best || name->to > best->to))
+        if (name->from <= from && from < name->to && name->to <= rw_part_last_stable(part) &&
+            (!best || name->to > best->to))
             best = name;
     }
     t->mismatches = best ? t->mismatches : 0;
@@ -436,6 +462,15 @@ static struct rw_pack_log_args args_of(struct rw_cold_upload *u, bool is_tail)
         .index = index_rule_of(p)};
 }
 
+/* Two logs that have the same epoch at an offset are equal up to there (KIP-101). */
+static bool covers_corruption(struct rw_log *log, const struct rw_cold_name *name)
+{
+    struct rw_ranges damage;
+    rw_log_damage(log, &damage);
+    return rw_ranges_overlap(&damage, (struct rw_range){name->from, name->to}) &&
+           name->epoch >= 0 && rw_scrub_epoch_at(log, name->to - 1) == name->epoch;
+}
+
 static void begin_pack(struct rw_tier *t)
 {
     struct rw_cold_upload *u = t->upload;
@@ -453,6 +488,10 @@ static void begin_pack(struct rw_tier *t)
     }
     u->row.from = is_tail ? rw_tails_next(t) : t->backlog.from;
     u->adopted = is_tail ? (struct rw_cold_name){0} : take_ahead(t, u->row.from);
+    if (u->adopted.to && covers_corruption(p->log, &u->adopted)) {
+        adopt_without_packing(u);
+        return;
+    }
     u->args = args_of(u, is_tail);
     u->held = p;
     p->held++;
