@@ -124,20 +124,26 @@ static bool has_denied_epoch(const struct pass *p)
            !rw_log_epoch_is_true(p->log, &p->scan.batch);
 }
 
-/* 1: the batch stays; 0: the log ends before it; or an error. Below the mark, it and the batches
- * after it may be the last intact copy, but it is unknown whether it or the cache is right. The
+/* 1: the batch stays; 0: the log ends before it; or an error. Up to the mark, a replica keeps even
+ * offsets whose epochs are unknown, because the batches after them may be the last intact copy. The
  * metadata log, which has no resume point, cannot be copied again like a partition. */
-static int judge_denied_epoch(const struct pass *p)
+static int judge_denied_epoch(struct pass *p)
 {
-    const int64_t last = rw_batch_last_offset(&p->scan.batch);
-    const bool must_stay = p->log->is_replica && p->log->resumes && last < p->mark;
+    const int64_t kept_below = p->log->resumes ? p->mark : epochs_known_below(p);
+    const bool must_stay = p->log->is_replica && rw_batch_last_offset(&p->scan.batch) < kept_below;
     if (must_stay && p->log->is_suspect)
         return 1;
     int rc = rw_log_find_later_epoch(p->log, &p->scan);
-    if (rc || !must_stay)
+    if (rc || p->next >= kept_below)
         return rc;
-    rc = rw_log_mark_suspect(p->log, last, "nothing confirms the leader epoch of a batch");
-    return rc ? rc : 1;
+    if (kept_below > epochs_known_below(p))
+        rc = rw_log_mark_suspect(p->log, p->next, "nothing confirms the leader epoch of a batch");
+    if (rc || must_stay)
+        return rc ? rc : 1;
+    /* The corruption before it stays, and the journal continues from there. */
+    p->next = kept_below;
+    p->good = p->scan.at;
+    return 0;
 }
 
 /* Neither a later segment nor the recovery point vouches for its offset. */
@@ -182,16 +188,8 @@ static int check_one(struct pass *p)
         rc = judge_bad_batch(p, &is_damaged);
     const bool is_denied = (rc == RW_OK || is_damaged) && has_denied_epoch(p);
     const int is_kept = is_denied ? judge_denied_epoch(p) : 1;
-    if (is_kept < 0)
+    if (is_kept != 1)
         return is_kept;
-    if (!is_kept) {
-        /* Damage before it stays as far as its epochs are known. The journal goes on from there. */
-        if (p->next < epochs_known_below(p)) {
-            p->next = epochs_known_below(p);
-            p->good = p->scan.at;
-        }
-        return 0;
-    }
     if (is_damaged) {
         begin_damage(p, "a batch is damaged (CRC); it is kept", p->scan.at);
         p->is_next_sure = b->records_count - 1 == b->last_offset_delta;

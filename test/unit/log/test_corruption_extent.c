@@ -8,7 +8,8 @@
 #include "log/state.h"
 #include "sim/disk.h"
 
-enum { RECORDS = 3, SYNCED = 2 * RECORDS, LENGTH_AT = 11, MAGIC_AT = 16, VALUE_AT = 70 };
+enum { RECORDS = 3, SYNCED = 2 * RECORDS, LOST = 8 };
+enum { OFFSET_AT = 7, LENGTH_AT = 11, EPOCH_AT = 15, MAGIC_AT = 16, VALUE_AT = 70 };
 enum fault { FLIPPED_VALUE, FLIPPED_LENGTH, TRUNCATED_BATCH, MISSING_BATCH, FAULTS };
 
 static void open_log(struct log_test *t, int64_t synced)
@@ -107,7 +108,6 @@ static void the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch(
 static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment(void **state)
 {
     (void)state;
-    enum { OFFSET_AT = 7, LOST = 8 };
     struct log_test t;
     struct rw_path path;
     for (int i = 0; i < 4; i++) {
@@ -137,7 +137,6 @@ static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment
 static void a_flipped_offset_does_not_hide_the_loss_of_the_last_segment(void **state)
 {
     (void)state;
-    enum { OFFSET_AT = 7, LOST = 8 };
     struct log_test t;
     struct rw_path path;
     log_test_init_sim(&t, 1, false);
@@ -159,31 +158,41 @@ static void a_flipped_offset_does_not_hide_the_loss_of_the_last_segment(void **s
     log_test_deinit(&t);
 }
 
+static void append_in_epoch(struct log_test *t, int epoch)
+{
+    struct rw_buf batch = {0};
+    struct rw_append_info info;
+    const struct rw_append_args args = {.as_leader = true, .leader_epoch = epoch, .now_ms = 1000};
+    log_test_producer_batch(&batch, 7, 0, (int)rw_log_end(t->log), RECORDS, 20);
+    assert_int_equal(rw_log_append(t->log, batch.p, batch.n, &args, &info), RW_OK);
+    rw_buf_deinit(&batch);
+}
+
+/* The second batch is unsynced, so the checkpoint lacks its epoch. The journal can supply that
+ * batch only if the log still ends directly before it. */
 static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **state)
 {
     (void)state;
-    enum { EPOCH_AT = 15 };
-    struct log_test t;
-    struct rw_path path;
-    struct rw_buf batch = {0};
-    struct rw_append_info info;
-    log_test_init_sim(&t, 1, false);
-    t.config.flush_messages = 1;
-    open_log(&t, 0);
-    log_test_producer_batch(&batch, 7, 0, 0, RECORDS, 20);
-    const struct rw_append_args append = {.as_leader = true, .now_ms = 1000};
-    assert_int_equal(rw_log_append(t.log, batch.p, batch.n, &append, &info), RW_OK);
-    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
-    log_test_close(&t, false);
-    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
-    assert_int_equal(rw_sim_disk_rot(t.disk, path.s, EPOCH_AT, 0x20), RW_OK);
+    const uint64_t flipped[] = {EPOCH_AT, OFFSET_AT};
     const struct rw_log_open_args args = {
         .resumes = true, .is_replica = true, .committed = RECORDS};
-    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
-    assert_int_equal(rw_log_end(t.log), RECORDS);
-    assert_true(rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log));
-    rw_buf_deinit(&batch);
-    log_test_deinit(&t);
+    struct log_test t;
+    struct rw_path path;
+    for (size_t i = 0; i < sizeof(flipped) / sizeof(*flipped); i++) {
+        log_test_init_sim(&t, 1, false);
+        t.config.flush_messages = 1;
+        open_log(&t, 0);
+        append_in_epoch(&t, 0);
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        append_in_epoch(&t, 1);
+        log_test_close(&t, false);
+        assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+        assert_int_equal(rw_sim_disk_rot(t.disk, path.s, flipped[i], 0x20), RW_OK);
+        assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+        assert_int_equal(rw_log_end(t.log), RECORDS);
+        assert_true(rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log));
+        log_test_deinit(&t);
+    }
 }
 
 int main(void)
