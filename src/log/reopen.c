@@ -41,11 +41,19 @@ static int check_active_segment(struct rw_log *log)
 
 int rw_log_mend(struct rw_log **log, const struct rw_splice *splice)
 {
-    const struct rw_log_open_args args = {
+    struct rw_log_open_args args = {
         .clean = true, .recovery_point = rw_log_end(*log), .start_offset = rw_log_start(*log)};
     int rc = rw_log_has_lost_segment(*log) ? check_active_segment(*log) : RW_OK;
     if (!rc)
         rc = rw_log_settle(*log);
+    /* A leader serves nobody until the replay. Crash recovery needs no space, unlike a clean close.
+     */
+    if (rc == RW_E_FULL && !splice && rw_log_has_unread_producers(*log)) {
+        rc = rw_log_flush_now(*log, NULL);
+        args.clean = false;
+        args.synced = rw_log_end(*log);
+        args.recovery_point = rw_log_recovery_point(*log);
+    }
     if (rc)
         return rc;
     rc = splice ? rw_splice_install(*log, splice) : RW_OK;

@@ -300,6 +300,21 @@ static void open_with_corrupt_batch(struct log_test *t, int64_t offset)
     assert_true(rw_log_has_unread_producers(t->log));
 }
 
+static void a_full_disk_does_not_prevent_the_replay_after_a_repair(void **state)
+{
+    (void)state;
+    struct log_test t;
+    open_with_corrupt_batch(&t, RECORDS);
+    flip(&t, RECORDS, RW_BATCH_HEADER_SIZE, 1);
+    rw_log_forget_damage(t.log, (struct rw_range){0, END});
+    rw_sim_disk_set_capacity(t.disk, 1);
+    assert_int_equal(rw_log_mend(&t.log, NULL), RW_OK);
+    assert_false(rw_log_has_unread_producers(t.log));
+    assert_int_equal(rw_log_durable(t.log), SECOND_BASE + RECORDS);
+    rw_sim_disk_set_capacity(t.disk, 0);
+    log_test_deinit(&t);
+}
+
 static void drop_first_segment(struct log_test *t)
 {
     const struct rw_log_drop drop = {.below = SECOND_BASE, .age_max_ms = -1, .bytes_max = 0};
@@ -549,6 +564,7 @@ int main(void)
         cmocka_unit_test(a_lazy_replica_is_copied_only_if_its_epochs_decrease),
         cmocka_unit_test(a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes),
         cmocka_unit_test(deleting_a_skipped_batch_does_not_make_the_producer_state_valid),
+        cmocka_unit_test(a_full_disk_does_not_prevent_the_replay_after_a_repair),
         cmocka_unit_test(a_snapshot_before_a_skipped_batch_stays_valid),
         cmocka_unit_test(a_new_replica_gets_no_snapshot_that_lacks_a_skipped_batch),
         cmocka_unit_test(restarts_without_the_first_segment_keep_the_first_snapshot),
