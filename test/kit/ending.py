@@ -1,6 +1,7 @@
 """Scripts that start servers, mount disks and the like: a signal that ends them lets them clean up
 first."""
 
+import contextlib
 import os
 import shutil
 import signal
@@ -24,6 +25,16 @@ def clean_up_at_signals() -> None:
 
     for s in signals:
         signal.signal(s, end)
+
+
+def kill_children() -> None:
+    """Kills and awaits all children of this process. A signal that arrives inside Popen() leaves
+    one that no clean-up knows of, and that would recreate its files after their removal."""
+    for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+        with contextlib.suppress(ChildProcessError):  # not a child
+            if os.waitpid(pid, os.WNOHANG) == (0, 0):
+                os.kill(pid, signal.SIGKILL)
+                os.waitpid(pid, 0)
 
 
 def remove(folder: str) -> None:

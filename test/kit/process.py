@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .checks import PATIENCE, guards
-from .ending import remove
+from .ending import kill_children, remove
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 Environment = Mapping[str, str] | None
@@ -47,6 +47,7 @@ def end_processes() -> None:
 
 def _end_all(folders: list[str]) -> None:
     end_processes()
+    kill_children()
     for folder in folders:
         print("# kept: " + folder) if options.keep else remove(folder)
 
