@@ -146,9 +146,26 @@ static int check_log(struct check *c)
     return rc;
 }
 
-static void check_indexes(struct check *c, const struct rw_index_view *offsets,
-                          const struct rw_index_view *times, int64_t end)
+static int rest_of(struct rw_segment *s, uint64_t size, bool last, uint64_t *ret_bytes)
 {
+    uint64_t file_size;
+    bool zeros = false;
+    int rc = s->file->ops->size(s->file, &file_size);
+    if (!rc && last && file_size > size)
+        rc = rw_scan_is_zero(s->file, size, file_size, &zeros);
+    *ret_bytes = !rc && !zeros && file_size > size ? file_size - size : 0;
+    return rc;
+}
+
+/* Unreadable bytes at the end of the file are reported as such, not through the entries for them.
+ */
+static int check_indexes(struct check *c, const struct rw_index_view *offsets,
+                         const struct rw_index_view *times)
+{
+    uint64_t unreadable;
+    const int rc = rest_of(c->s, c->size, true, &unreadable);
+    if (rc)
+        return rc;
     uint8_t p[RW_TIME_ENTRY_SIZE];
     struct rw_offset_entry before = {-1, -1};
     for (uint32_t i = 0; i < offsets->n; i++) {
@@ -157,9 +174,11 @@ static void check_indexes(struct check *c, const struct rw_index_view *offsets,
         struct rw_offset_entry e = rw_offset_entry_decode(p);
         if (i && e.relative == before.relative && e.position == before.position)
             continue; /* the same again (index_repair.c) */
+        const bool is_unreadable =
+            (uint64_t)e.position >= c->size && (uint64_t)e.position < c->size + unreadable;
         if (e.relative <= before.relative || e.position <= before.position)
             bad_entry(c, RW_SUFFIX_INDEX, i, RW_OFFSET_ENTRY_SIZE, "the entries do not ascend");
-        else if ((uint64_t)e.position >= c->trimmed &&
+        else if ((uint64_t)e.position >= c->trimmed && !is_unreadable &&
                  !rw_offset_entry_is_true(e, c->s->base, c->s->file, c->size))
             bad_entry(c, RW_SUFFIX_INDEX, i, RW_OFFSET_ENTRY_SIZE,
                       "the batch with that last offset does not lie there");
@@ -173,10 +192,11 @@ static void check_indexes(struct check *c, const struct rw_index_view *offsets,
         if (i && e.timestamp == last.timestamp && e.relative == last.relative)
             continue;
         if (e.timestamp <= last.timestamp || e.relative < last.relative ||
-            c->s->base + e.relative >= end)
+            (c->s->base + e.relative >= c->end && !unreadable))
             bad_entry(c, RW_SUFFIX_TIMEINDEX, i, RW_TIME_ENTRY_SIZE, "the entries do not ascend");
         last = e;
     }
+    return RW_OK;
 }
 
 /* Nobody can read what was trimmed from a standalone log. */
@@ -217,21 +237,10 @@ int rw_log_verify(struct rw_log *log, struct rw_log_verify *v)
         if (!rc)
             rc = check_log(&c);
         if (!rc)
-            check_indexes(&c, &offsets, &times, c.end);
+            rc = check_indexes(&c, &offsets, &times);
     } while (!rc && !last);
     rw_segment_unref(c.s);
     rw_records_deinit(&c.records);
-    return rc;
-}
-
-static int rest_of(struct rw_segment *s, uint64_t size, bool last, uint64_t *ret_bytes)
-{
-    uint64_t file_size;
-    bool zeros = false;
-    int rc = s->file->ops->size(s->file, &file_size);
-    if (!rc && last && file_size > size)
-        rc = rw_scan_is_zero(s->file, size, file_size, &zeros);
-    *ret_bytes = !rc && !zeros && file_size > size ? file_size - size : 0;
     return rc;
 }
 

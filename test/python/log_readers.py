@@ -1,6 +1,7 @@
 """Logs that were not closed, and readers beside a live writer: followers, export and verify."""
 
 import contextlib
+import itertools
 import os
 import shutil
 import subprocess
@@ -190,23 +191,24 @@ def lost_after_compaction() -> None:
 @scenario("trimming past a corrupt first batch removes it", 0)
 @scenario("trimming past a corrupt batch removes it", 4)
 @scenario("trimming past a corrupt last batch removes it", 6)
-def trimmed_corruption(offset: int) -> None:
-    for byte in 7, 10, 11, 16, 26, 100:
+@scenario("trimming past a corrupt last batch that is in the index removes it", 4, 5)
+def trimmed_corruption(offset: int, count: int = 7) -> None:
+    for byte, newest in itertools.product((7, 10, 11, 16, 26, 100), (0, 4, 5, 6)):
         writer, directory = filled(0)
-        for _ in range(7):
-            writer.append(b"x" * 1000, key="k")
-        at = writer.size // 7 * offset + byte
+        for i in range(count):
+            writer.append(b"x" * 1000, key="k", timestamp_ms=1000 + min(i, newest))
+        at = writer.size // count * offset + byte
         overwrite(directory, at, bytes([(directory / FIRST).read_bytes()[at] ^ 2]))
         writer.trim(offset)
         assert writer.verify()["bad_batches"], byte
         writer.trim(offset + 1)
         same((byte, 0), (byte, writer.verify()["bad_batches"]))
         writer.close()
-        expect(directory, [*range(offset + 1, 7)])
+        expect(directory, [*range(offset + 1, count)])
         with Log(directory) as log:
             log.append("new", key="k")
             log.compact()
-            same([7], offsets(log))
+            same([count], offsets(log))
 
 
 @scenario("a follower does not reread the segment", 0)
