@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import threading
+import time
 from pathlib import Path
 
 from kit import PATIENCE, adopt, main, options, rollway, same, scenario, try_rollway
@@ -19,8 +20,9 @@ FIRST = "0" * 20 + ".log"
 def filled(count: int, **settings: object) -> tuple[Log, Path]:
     directory = Path(in_memory(), "log")
     log = Log(directory, **settings)
+    first_ms = time.time_ns() // 1000000 - count  # distinct times, whatever the speed of the machine
     for i in range(count):
-        log.append(b"%04d" % i + b"x" * 996)
+        log.append(b"%04d" % i + b"x" * 996, timestamp_ms=first_ms + i)
     return log, directory
 
 
