@@ -7,9 +7,10 @@
  *    calls itself unfit comes last, unless it continues a log that has lost records. Where two have
  * different records at one offset, an epoch with whose leader a log has agreed counts like a record
  * of that epoch (part/part.h).
- * 3. Any other replica that is fit takes its place if its log is known to continue that one, or is
- *    committed beyond its end. Not so one that has missed an unclean election, nor one that would
- *    bring deleted records back while two last known replicas show no sign of a loss.
+ * 3. Any other replica takes its place if its log is known to continue that one, or is committed
+ *    beyond its end; an unfit one only as in rule 2. Not so one that has missed an unclean
+ *    election, nor one that would bring deleted records back while two last known replicas show no
+ *    sign of a loss.
  * 4. After a leader has yielded (part/handback.h), its log may be out. Then any that is not takes
  *    its place on the same terms, since their reports may name no common epoch.
  * 5. Missing evidence proves nothing. A log whose epochs are unknown refutes no other, and a
@@ -190,7 +191,8 @@ static bool has_committed_beyond(const rw_log_report *a, const rw_log_report *b)
 
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
-    return !is_unfit(a) && (continues(a, b) || has_committed_beyond(a, b) || overrules(p, a, b)) &&
+    return (!is_unfit(a) || has_what_it_lost(a, b)) &&
+           (continues(a, b) || has_committed_beyond(a, b) || overrules(p, a, b)) &&
            (deleted_below(a) >= deleted_below(b) || count_sound_candidates(p) < 2);
 }
 

@@ -764,6 +764,16 @@ static void reports_that_are_not_renewed_are_forgotten(void **test_state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, two_must_be_in_sync, end_reports)
 
+static void an_unfit_replica_that_continues_two_short_candidates_wins(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    report_short(c, 2, 0);
+    report_short(c, 3, 0);
+    report_unfit(c, 1, 3);
+    assert_int_equal(topic(c)->partitions[0].leader, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -813,6 +823,7 @@ int main(void)
         CASE(a_short_log_leads_only_by_an_unclean_election),
         CASE(an_unclean_election_takes_the_best_replica),
         CASE(reports_that_are_not_renewed_are_forgotten),
+        CASE(an_unfit_replica_that_continues_two_short_candidates_wins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
