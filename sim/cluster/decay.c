@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/order.h"
+#include "broker/replica/repair.h"
 #include "broker/replica/replicas.h"
 #include "log/damage.h"
 #include "log/inventory.h"
@@ -183,12 +184,21 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
 
 /* ---- the operator ---- */
 
+/* Several copies of a compacted log each lack other offsets, and one has dropped tombstones. Only
+ * an operator may decide to mix them, as the health report says. No check is relaxed for that. */
+static bool asks_to_mix(const struct rw_repair *r)
+{
+    return rw_sim_has(RW_SIM_ALL_DISKS) && r->partition->part.role == RW_PART_LEADER &&
+           r->could_revive && r->silent < 0 &&
+           rw_sim_now_us() > decay.until_us + 20 * RW_SIM_SECOND;
+}
+
 void rw_sim_decay_tend(const struct rw_sim_node *n, struct rw_partition *p)
 {
     struct rw_ranges damage;
     struct rw_buf why = {0};
-    if (!rw_sim_has(RW_SIM_LONE_DISK) || !n->is_tended || !p->damage.repair || !p->log ||
-        rw_partition_error(p))
+    if (!n->is_tended || !p->damage.repair || !p->log || rw_partition_error(p) ||
+        !(rw_sim_has(RW_SIM_LONE_DISK) || asks_to_mix(p->damage.repair)))
         return;
     struct rw_sim_history *h = rw_sim_history_named(p->topic, p->topic_id, p->index);
     rw_log_damage(p->log, &damage);
