@@ -125,13 +125,25 @@ static bool has_corrupt_batch(const struct rw_log *log, int64_t producer_id)
     return p && p->has_corrupt_batch;
 }
 
+/* The producer must have a batch in the log. */
+static bool has_used_sequence(const struct rw_log *log, const struct rw_batch *batch)
+{
+    const struct rw_producer *p = rw_producers_find(&log->producers, batch->producer_id);
+    return p->epoch == batch->producer_epoch &&
+           batch->base_sequence < p->batches[p->batches_n - 1].last_sequence;
+}
+
 /* Is it a retry of something that is in the log already, or does it contradict what is there? */
 static int check_producer(struct rw_log *log, struct rw_append *a, const struct rw_batch *batch)
 {
     struct rw_producer_verdict verdict;
     int rc = rw_producers_check(&log->producers, batch, &verdict);
-    if (rc == RW_E_SEQUENCE && rw_log_recall_late(log, batch->producer_id))
+    if (rc == RW_E_SEQUENCE && rw_log_recall_late(log, batch->producer_id)) {
         rc = rw_producers_check(&log->producers, batch, &verdict);
+        if (rc == RW_E_SEQUENCE && !log->has_recalled_all && has_used_sequence(log, batch))
+            return refuse(&a->info, RW_E_TIMEOUT,
+                          "it may be a retry of a batch that cannot be read at present");
+    }
     if (rc == RW_E_FENCED)
         return refuse(&a->info, rc, verdict.why);
     /* What a coordinator writes in a producer's name has no sequence numbers. */

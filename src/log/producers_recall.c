@@ -3,8 +3,8 @@
  * so after a restart a retry of an older batch would be refused as out of order. Batches are
  * read backwards from the snapshot, in growing steps, until the missing ones are found.
  *
- * Only memory: nothing is refused or fails for what can not be read here, and what the snapshot
- * says is never contradicted. A producer that has been silent for longer than a client tries again
+ * What the snapshot says is never contradicted. A corrupt batch is skipped; a replica has it
+ * repaired and reads it then. A producer that has been silent for longer than a client tries again
  * costs nothing, until it comes with a batch that does not fit: the clock may have been wrong.
  */
 #include "log/state.h"
@@ -17,19 +17,15 @@
 #define STEP_GROW  4
 #define STEP_LAST  (8u << 20) /* five of the largest batches of the usual limit, and some */
 
+enum { ON_DEMAND = 0 }; /* a time at which no producer seems silent */
+
 struct recall {
     struct rw_log *log;
     int64_t below; /* what the snapshot covers */
     int64_t now_ms;
     struct rw_producers seen;
+    bool awaits_repair; /* of a batch that was skipped */
 };
-
-static bool is_lacking(const struct rw_producer *p, int64_t now_ms)
-{
-    /* Numbers begin at 0: before such a batch there is none. */
-    return p && p->batches_n == 1 && now_ms - p->last_seen_ms < RW_PRODUCERS_SILENT_MS &&
-           p->batches[0].last_sequence != p->batches[0].offset_delta;
-}
 
 static bool is_same(const struct rw_producer_batch *a, const struct rw_producer_batch *b)
 {
@@ -37,11 +33,21 @@ static bool is_same(const struct rw_producer_batch *a, const struct rw_producer_
            a->offset_delta == b->offset_delta;
 }
 
-/* All that can be known of p. */
+/* All that can be known of p. Sequence numbers begin at 0, so there is no batch before that one. */
 static bool is_complete(const struct rw_producer *p)
 {
+    for (const struct rw_producer_batch *b = p->batches + 1; b < p->batches + p->batches_n; b++)
+        if (rw_sequence_add(rw_sequence_add(b[-1].last_sequence, 1), b->offset_delta) !=
+            b->last_sequence)
+            return false;
     return p->batches_n == RW_PRODUCER_BATCHES ||
            p->batches[0].last_sequence == p->batches[0].offset_delta;
+}
+
+static bool is_lacking(const struct rw_producer *p, int64_t now_ms)
+{
+    return p && p->batches_n > 0 && now_ms - p->last_seen_ms < RW_PRODUCERS_SILENT_MS &&
+           !is_complete(p);
 }
 
 static bool anybody_lacks(const struct recall *r)
@@ -57,16 +63,27 @@ static bool anybody_lacks(const struct recall *r)
     return false;
 }
 
-/* With a corrupt sequence number, a new batch could pass for a duplicate. */
+static void note_corruption(struct recall *r, int64_t offset)
+{
+    if (!r->log->is_replica || offset < rw_log_start(r->log) || offset >= r->below)
+        return;
+    rw_log_note_damage(r->log, (struct rw_range){offset, offset + 1});
+    r->awaits_repair = true;
+}
+
+/* With a corrupt sequence number, a new batch could pass for a duplicate. With a corrupt producer
+ * id it is not seen at all, so a search that a producer waits for checks every batch. */
 static int see_batch(struct recall *r, struct rw_scan *scan)
 {
     const struct rw_batch *b = &scan->batch;
     const uint8_t *bytes;
-    if (b->producer_id < 0 || rw_batch_is_control(b) || rw_batch_last_offset(b) >= r->below ||
-        !is_lacking(rw_producers_find(&r->log->producers, b->producer_id), r->now_ms))
-        return RW_OK;
-    int rc = rw_scan_check(scan, &bytes);
-    if (rc)
+    const bool is_wanted =
+        b->producer_id >= 0 && !rw_batch_is_control(b) && rw_batch_last_offset(b) < r->below &&
+        is_lacking(rw_producers_find(&r->log->producers, b->producer_id), r->now_ms);
+    int rc = is_wanted || r->now_ms == ON_DEMAND ? rw_scan_check(scan, &bytes) : RW_OK;
+    if (rc == RW_E_CORRUPT)
+        note_corruption(r, b->base_offset);
+    if (rc || !is_wanted)
         return rc == RW_E_CORRUPT ? RW_OK : rc;
     rc = rw_producers_reserve(&r->seen, b->producer_id);
     if (!rc)
@@ -82,6 +99,9 @@ static int see_range(struct recall *r, size_t i, uint64_t from, uint64_t to)
                 64u << 10, &scan);
     while ((rc = rw_scan_next(&scan)) == 1 && (rc = see_batch(r, &scan)) == RW_OK)
         ;
+    /* Otherwise the index entry that led here may be what is corrupt. */
+    if ((rc == RW_E_CORRUPT || rc == RW_E_SHORT) && (from == 0 || scan.has_batch))
+        note_corruption(r, scan.offset);
     rw_scan_deinit(&scan);
     return rc == RW_E_NOMEM || rc == RW_E_LIMIT ? rc : RW_OK;
 }
@@ -125,15 +145,16 @@ static void take_over(const struct recall *r)
         if (!is_lacking(p, r->now_ms))
             continue;
         const struct rw_producer *seen = rw_producers_find(&r->seen, p->id);
-        if (!seen || seen->epoch != p->epoch || !seen->batches_n ||
-            !is_same(&seen->batches[seen->batches_n - 1], &p->batches[0]))
+        if (!seen || seen->epoch != p->epoch || seen->batches_n < p->batches_n ||
+            !is_same(&seen->batches[seen->batches_n - 1], &p->batches[p->batches_n - 1]))
             continue;
         memcpy(p->batches, seen->batches, sizeof(p->batches));
         p->batches_n = seen->batches_n;
     }
 }
 
-int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
+/* RW_E_AGAIN: more may be found after a repair. */
+static int recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
 {
     struct recall r = {.log = log, .below = below, .now_ms = now_ms};
     size_t last = rw_log_segment_at(log, below);
@@ -156,15 +177,20 @@ int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
     if (rc == RW_OK)
         take_over(&r);
     rw_producers_deinit(&r.seen);
-    return rc;
+    return rc == RW_OK && r.awaits_repair ? RW_E_AGAIN : rc;
+}
+
+int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
+{
+    const int rc = recall_batches(log, below, now_ms);
+    return rc == RW_E_AGAIN ? RW_OK : rc;
 }
 
 bool rw_log_recall_late(struct rw_log *log, int64_t producer_id)
 {
-    const int64_t before_all_ms = 0;
     if (log->has_recalled_all ||
-        !is_lacking(rw_producers_find(&log->producers, producer_id), before_all_ms))
+        !is_lacking(rw_producers_find(&log->producers, producer_id), ON_DEMAND))
         return false;
-    log->has_recalled_all = rw_log_recall_batches(log, rw_log_end(log), before_all_ms) == RW_OK;
+    log->has_recalled_all = recall_batches(log, rw_log_end(log), ON_DEMAND) == RW_OK;
     return true;
 }

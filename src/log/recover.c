@@ -397,6 +397,7 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
     r->epochs_crc = log->manifest.epochs_crc;
     args->synced = v->synced;
     log->is_standalone = v->is_standalone;
+    log->journal_has_unsealed = v->journal_has_unsealed;
     rw_log_note_number(log, &log->manifest.first, v->first);
     rw_log_note_number(log, &log->manifest.sealed_below, v->sealed_below);
     rw_log_note_number(log, &log->manifest.epochs_crc, v->epochs_crc);
@@ -482,13 +483,15 @@ static int drop_outdated_snapshots(struct rw_log *log, int64_t known)
 }
 
 /* Of epochs that were read from the batches from this offset on. Nothing tells where in such damage
- * one begins, and the cache would overwrite the right ones after a repair. */
+ * one begins, nor whether one does if no batch follows, and the cache would overwrite the right
+ * ones after a repair. */
 static bool has_damage_between_epochs(const struct rw_log *log, int64_t from)
 {
     const struct rw_ranges *damage = &log->manifest.damage;
     for (const struct rw_range *d = rw_ranges_from(damage, from); d && d < damage->at + damage->n;
          d++)
-        if (rw_epochs_at(&log->epochs, d->from - 1) != rw_epochs_at(&log->epochs, d->below))
+        if (d->below >= atomic_load(&log->end) ||
+            rw_epochs_at(&log->epochs, d->from - 1) != rw_epochs_at(&log->epochs, d->below))
             return true;
     return false;
 }

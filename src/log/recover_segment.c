@@ -237,7 +237,7 @@ static int check_next(struct pass *p)
 
 bool rw_log_ends_at_mark(const struct rw_log *log, struct rw_range segment, int64_t mark)
 {
-    return !log->is_replica && log->manifest_file.is_kept && rw_log_is_synced_always(log) &&
+    return !log->is_replica && log->journal_has_unsealed &&
            segment.from >= log->manifest.sealed_below && segment.below > mark;
 }
 

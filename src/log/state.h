@@ -61,9 +61,10 @@ struct rw_log {
     bool has_recalled_all; /* also the batches of producers that seemed silent */
     bool has_lost_producers, awaits_producers; /* see tiered.h */
     bool is_suspect;                           /* see rw_log_is_suspect() */
-    bool is_manifest_due;    /* a flush must store it even if all records are durable */
-    int64_t missing_below;   /* see rw_log_missing_below() */
-    bool may_checkpoint_lag; /* see damage.h */
+    bool is_manifest_due;      /* a flush must store it even if all records are durable */
+    int64_t missing_below;     /* see rw_log_missing_below() */
+    bool may_checkpoint_lag;   /* see damage.h */
+    bool journal_has_unsealed; /* see verdict.h */
     atomic_bool is_replica;
     bool no_cut;            /* while opening */
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */

@@ -92,6 +92,9 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
      * It tiers no compacted log, which in turn may have no file of ours but the manifest. */
     v.must_have_all_segments =
         (e->has_own_files || e->is_compacted) && e->manifest->kafka_cleaned < 0;
+    /* An older version of the manifest may omit segments that were synced since. */
+    v.journal_has_unsealed = (e->is_served || has_manifest(e)) && e->is_synced_always &&
+                             !e->has_bad_slot && !e->has_old_labels;
     v.is_standalone = !e->is_served && e->has_lock_file && e->manifest_state == RW_FILE_MISSING;
     v.synced = judge_synced(e, v.sealed_below);
     judge_start(e, &v);

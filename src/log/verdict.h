@@ -67,6 +67,7 @@ struct rw_recovery_verdict {
     bool may_checkpoint_lag;  /* a full disk removes the manifest, and leaves the old checkpoint */
     bool must_confirm_end;    /* only the manifest tells a final gap from a corrupt base offset */
     bool must_have_all_segments;
+    bool journal_has_unsealed; /* it has all acknowledged records of segments after sealed_below */
     bool is_start_unknown;
     bool is_standalone; /* a log of the library: no journal or replica can restore what is cut */
 };

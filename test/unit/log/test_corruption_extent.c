@@ -8,7 +8,7 @@
 #include "log/state.h"
 #include "sim/disk.h"
 
-enum { RECORDS = 3, SYNCED = 2 * RECORDS, LOST = 8 };
+enum { RECORDS = 3, SYNCED = 2 * RECORDS, LOST = 8, NO_SLOT = -1 };
 enum { OFFSET_AT = 7, LENGTH_AT = 11, EPOCH_AT = 15, MAGIC_AT = 16, VALUE_AT = 70 };
 enum fault { FLIPPED_VALUE, FLIPPED_LENGTH, TRUNCATED_BATCH, MISSING_BATCH, FAULTS };
 
@@ -20,7 +20,7 @@ static void open_log(struct log_test *t, int64_t synced)
 
 /* The first segment has three batches: an intact one, one with the fault, and one that is missing.
  * The second segment has one batch. Only the first two batches are synced, or all four. */
-static void recover(struct log_test *t, enum fault fault, bool syncs_all)
+static void recover(struct log_test *t, enum fault fault, bool syncs_all, int bad_slot)
 {
     struct rw_path path;
     log_test_init_sim(t, 1, false);
@@ -42,15 +42,20 @@ static void recover(struct log_test *t, enum fault fault, bool syncs_all)
     rw_sim_disk_shorten(t->disk, path.s, size + kept[fault]);
     if (flipped[fault])
         assert_int_equal(rw_sim_disk_rot(t->disk, path.s, size + flipped[fault], 4), RW_OK);
+    assert_int_equal(rw_path_join(&path, t->dir, RW_MANIFEST_NAME, NULL), RW_OK);
+    if (bad_slot != NO_SLOT)
+        assert_int_equal(
+            rw_sim_disk_rot(t->disk, path.s, (uint64_t)bad_slot * RW_MANIFEST_SLOT_BYTES, 4),
+            RW_OK);
     open_log(t, SYNCED);
 }
 
-static void assert_extent(bool syncs_all, int corrupt_below, int end)
+static void assert_extent(bool syncs_all, int bad_slot, int corrupt_below, int end)
 {
     struct log_test t;
     struct rw_ranges damage;
     for (enum fault fault = 0; fault < FAULTS; fault++) {
-        recover(&t, fault, syncs_all);
+        recover(&t, fault, syncs_all, bad_slot);
         rw_log_damage(t.log, &damage);
         assert_int_equal(rw_log_end(t.log), end);
         assert_int_equal(damage.n, 1);
@@ -63,13 +68,14 @@ static void assert_extent(bool syncs_all, int corrupt_below, int end)
 static void unsynced_offsets_after_corruption_are_left_to_the_journal(void **state)
 {
     (void)state;
-    assert_extent(false, SYNCED, SYNCED);
+    assert_extent(false, NO_SLOT, SYNCED, SYNCED);
 }
 
 static void a_synced_segment_after_corruption_is_kept(void **state)
 {
     (void)state;
-    assert_extent(true, 3 * RECORDS, 4 * RECORDS);
+    for (int slot = NO_SLOT; slot < 2; slot++)
+        assert_extent(true, slot, 3 * RECORDS, 4 * RECORDS);
 }
 
 /* This needs no coincidence of eight bytes: sequence 0 and the record count read as that offset. */
@@ -195,6 +201,66 @@ static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **s
     }
 }
 
+/* The snapshot has only the producer's last batch. A second flip stands for the repair. */
+static void a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair(void **state)
+{
+    (void)state;
+    enum { BATCHES = 3, PRODUCER_ID_AT = 50 };
+    const uint64_t flipped[] = {VALUE_AT, LENGTH_AT, MAGIC_AT, PRODUCER_ID_AT};
+    const struct rw_log_open_args args = {.resumes = true,
+                                          .is_replica = true,
+                                          .clean = true,
+                                          .recovery_point = (int64_t)BATCHES * RECORDS};
+    struct log_test t;
+    struct rw_path path;
+    struct rw_append_info info;
+    for (size_t i = 0; i < 2 * sizeof(flipped) / sizeof(*flipped); i++) {
+        const int retried = i % 2 ? RECORDS : 0;
+        log_test_init_sim(&t, 1, false);
+        open_log(&t, 0);
+        for (int batch = 0; batch < BATCHES; batch++)
+            assert_int_equal(log_test_produce(&t, 7, 0, batch * RECORDS, RECORDS, &info), RW_OK);
+        const uint64_t at = (uint64_t)rw_log_bytes(t.log) / BATCHES * (i % 2) + flipped[i / 2];
+        assert_int_equal(rw_log_roll(t.log), RW_OK);
+        log_test_close(&t, true);
+        assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+        assert_int_equal(rw_sim_disk_rot(t.disk, path.s, at, 4), RW_OK);
+        assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+        assert_int_equal(log_test_produce(&t, 7, 0, retried, RECORDS, &info), RW_E_TIMEOUT);
+        assert_true(rw_log_is_damaged(t.log));
+        assert_int_equal(log_test_produce(&t, 7, 0, 100, RECORDS, &info), RW_E_SEQUENCE);
+        assert_int_equal(rw_sim_disk_rot(t.disk, path.s, at, 4), RW_OK);
+        assert_int_equal(log_test_produce(&t, 7, 0, retried, RECORDS, &info), RW_OK);
+        assert_true(info.duplicate && info.first_offset == retried);
+        log_test_deinit(&t);
+    }
+}
+
+/* Above the recovery point the epochs come from the batches, and no batch follows the lost one. */
+static void a_replica_that_cannot_read_its_latest_epoch_is_copied(void **state)
+{
+    (void)state;
+    const struct rw_log_open_args args = {
+        .resumes = true, .is_replica = true, .committed = SYNCED, .synced = SYNCED};
+    struct log_test t;
+    struct rw_path path;
+    log_test_init_sim(&t, 1, false);
+    open_log(&t, 0);
+    append_in_epoch(&t, 0);
+    const uint64_t size = (uint64_t)rw_log_bytes(t.log);
+    append_in_epoch(&t, 1);
+    assert_int_equal(rw_log_roll(t.log), RW_OK);
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    rw_sim_disk_shorten(t.disk, path.s, size);
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+    assert_int_equal(rw_log_end(t.log), SYNCED);
+    assert_int_equal(rw_log_latest_epoch(t.log), 0);
+    assert_true(rw_log_must_be_copied(t.log));
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +270,8 @@ int main(void)
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch),
+        cmocka_unit_test(a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair),
+        cmocka_unit_test(a_replica_that_cannot_read_its_latest_epoch_is_copied),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
