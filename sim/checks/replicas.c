@@ -477,10 +477,12 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     if (part->role == RW_PART_LEADER && !rw_part_is_short(part) && !part->yields)
         check_leader(h, part); /* the others serve nobody */
     /* What it has found on such a disk may have holes until the audit. Who reads from it meanwhile
-     * is checked too. */
+     * is checked too. Under a lazy flush, a power cut can take tombstones that the leader has
+     * dropped; a follower that has reported this is about to be copied again. */
     const bool may_have_holes =
-        n->has_bad_disk && (part->has_hole || p->damage.repair || !seen->was_open);
-    if (n->has_bad_disk)
+        n->has_bad_disk ? part->has_hole || p->damage.repair || !seen->was_open
+                        : part->has_hole && !part->durable_policy && part->role == RW_PART_FOLLOWER;
+    if (n->has_bad_disk || may_have_holes)
         pass_over(h, seen,
                   may_have_holes ? part->high_watermark
                                  : least(seen->found_end, part->high_watermark));
