@@ -184,13 +184,15 @@ static int judge_overlap(struct rw_scan *s, const struct rw_batch *b, uint64_t n
     return RW_E_CORRUPT;
 }
 
-/* `next` has an impossible offset, but if it is intact, its records still need offsets after b. */
+/* `next` has an impossible offset. If it is intact, and correcting one bit can only put it where b
+ * claims to be or earlier, then the offset of b is corrupt too. */
 static int check_room_for(struct rw_scan *s, const struct rw_batch *b, uint64_t next_at,
                           const struct rw_batch *next)
 {
     const uint8_t *p;
-    const int64_t below = s->below - next->last_offset_delta - 1;
-    if (rw_batch_last_offset(b) < below || !would_fit(b, s->offset, below) ||
+    const int64_t last = rw_batch_last_offset(b);
+    const int64_t below = rw_min(s->below - next->last_offset_delta - 1, last);
+    if (would_fit(next, last + 1, s->below) || !would_fit(b, s->offset, below) ||
         !would_fit(next, s->offset + b->last_offset_delta + 1, s->below) ||
         rw_batch_size(next) > RW_SCAN_BATCH_MAX)
         return RW_OK;

@@ -78,36 +78,43 @@ static void a_synced_segment_after_corruption_is_kept(void **state)
         assert_extent(true, slot, 3 * RECORDS, 4 * RECORDS);
 }
 
-/* This needs no coincidence of eight bytes: sequence 0 and the record count read as that offset. */
-static void the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch(void **state)
+/* The offset of the first batch that a scan of these bytes believes. */
+static int64_t first_intact(const struct rw_buf *bytes, int64_t end, bool is_contiguous)
 {
-    (void)state;
-    enum { SEQUENCE_AT = 53 };
     struct log_test t;
-    struct rw_buf bytes = {0}, second = {0};
     struct rw_file *file;
     struct rw_scan scan;
     const uint8_t *body;
     bool skipped = false;
     log_test_init_sim(&t, 1, false);
+    assert_int_equal(rw_file_replace(&t.env, "/segment", bytes->p, bytes->n, false), RW_OK);
+    assert_int_equal(rw_vfs_open(t.env.vfs, "/segment", RW_OPEN_WRITE, &file), RW_OK);
+    rw_scan_init(&scan, file, 0, bytes->n, NULL, bytes->n);
+    rw_scan_expect(&scan, 0, end, is_contiguous);
+    assert_int_equal(rw_scan_next_intact(&scan, &body, &skipped), 1);
+    assert_int_equal(skipped, scan.at > 0);
+    const int64_t offset = scan.batch.base_offset;
+    rw_scan_deinit(&scan);
+    rw_file_close(file);
+    log_test_deinit(&t);
+    return offset;
+}
+
+/* This needs no coincidence of eight bytes: sequence 0 and the record count read as that offset. */
+static void the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch(void **state)
+{
+    (void)state;
+    enum { SEQUENCE_AT = 53 };
+    struct rw_buf bytes = {0}, second = {0};
     log_test_producer_batch(&bytes, 7, 0, 0, RECORDS, 20);
     log_test_producer_batch(&second, 7, 0, RECORDS, RECORDS, 20);
     assert_int_equal(rw_load_be64(bytes.p + SEQUENCE_AT), RECORDS);
     bytes.p[SEQUENCE_AT + MAGIC_AT] = RW_BATCH_MAGIC;
     rw_batch_set_base_offset(second.p, RECORDS);
     rw_buf_add(&bytes, second.p, second.n);
-    assert_int_equal(rw_file_replace(&t.env, "/segment", bytes.p, bytes.n, false), RW_OK);
-    assert_int_equal(rw_vfs_open(t.env.vfs, "/segment", RW_OPEN_WRITE, &file), RW_OK);
-    rw_scan_init(&scan, file, 0, bytes.n, NULL, bytes.n);
-    rw_scan_expect(&scan, 0, INT64_MAX, true);
-    assert_int_equal(rw_scan_next_intact(&scan, &body, &skipped), 1);
-    assert_true(skipped);
-    assert_int_equal(scan.batch.base_offset, RECORDS);
-    rw_scan_deinit(&scan);
-    rw_file_close(file);
+    assert_int_equal(first_intact(&bytes, INT64_MAX, true), RECORDS);
     rw_buf_deinit(&bytes);
     rw_buf_deinit(&second);
-    log_test_deinit(&t);
 }
 
 /* With the flip, the first batch ends where the next segment begins, as after a compaction. */
@@ -261,6 +268,28 @@ static void a_replica_that_cannot_read_its_latest_epoch_is_copied(void **state)
     log_test_deinit(&t);
 }
 
+/* The batches were at 0 and 2, or at 0 and 1. In the last case the gap is real, and only the second
+ * offset is corrupt. */
+static void two_adjacent_flipped_offsets_do_not_pass_for_compaction(void **state)
+{
+    (void)state;
+    enum { BATCHES = 3, END = 11 };
+    const struct {
+        int64_t offsets[BATCHES], first_intact;
+    } cases[] = {{{0x02, 0x12, 4}, 4}, {{0x02, 0x81, 4}, 4}, {{2, 0x13, 4}, 2}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct rw_buf bytes = {0}, batch = {0};
+        log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
+        for (int k = 0; k < BATCHES; k++) {
+            rw_batch_set_base_offset(batch.p, cases[i].offsets[k]);
+            rw_buf_add(&bytes, batch.p, batch.n);
+        }
+        assert_int_equal(first_intact(&bytes, END, false), cases[i].first_intact);
+        rw_buf_deinit(&bytes);
+        rw_buf_deinit(&batch);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +301,7 @@ int main(void)
         cmocka_unit_test(a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch),
         cmocka_unit_test(a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair),
         cmocka_unit_test(a_replica_that_cannot_read_its_latest_epoch_is_copied),
+        cmocka_unit_test(two_adjacent_flipped_offsets_do_not_pass_for_compaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
