@@ -222,21 +222,27 @@ static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
     return RW_OK;
 }
 
-/* The next batch may have a wrong offset too. There is no gap before b if the third batch has the
- * offset that follows from that, and this offset is confirmed. */
+/* The next batch may have a wrong offset too. Then the third either has the confirmed offset that
+ * follows without any gap, or overlaps the next one in a way that no single flip explains. */
 static int check_against_third(struct rw_scan *s, const struct rw_batch *b)
 {
-    struct rw_batch next = *b;
+    struct rw_batch next = *b, third = *b;
     uint64_t at = s->next;
     int64_t offsets = 0;
     int rc = RW_OK;
     for (int i = 0; i < 2 && !rc; i++) {
+        next = third;
         offsets += (int64_t)next.last_offset_delta + 1;
         at += rw_batch_size(&next);
-        rc = peek_header(s, at, &next);
+        rc = peek_header(s, at, &third);
     }
-    if (!rc && next.base_offset >= s->offset && next.base_offset - s->offset == offsets &&
-        (rc = confirm_offset(s, at, &next)) == RW_OK)
+    if (rc || third.base_offset < s->offset || third.base_offset - s->offset < offsets)
+        return rc == RW_E_CORRUPT ? RW_OK : rc;
+    if (next.base_offset == rw_batch_last_offset(b) + 1 && in_order(s, &next) &&
+        third.base_offset <= next.base_offset &&
+        !would_fit(&third, rw_batch_last_offset(&next) + 1, s->below))
+        return RW_E_CORRUPT;
+    if (third.base_offset - s->offset == offsets && (rc = confirm_offset(s, at, &third)) == RW_OK)
         return RW_E_CORRUPT;
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }

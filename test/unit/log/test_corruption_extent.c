@@ -276,7 +276,8 @@ static void two_adjacent_flipped_offsets_do_not_pass_for_compaction(void **state
     enum { BATCHES = 3, END = 11 };
     const struct {
         int64_t offsets[BATCHES], first_intact;
-    } cases[] = {{{0x02, 0x12, 4}, 4}, {{0x02, 0x81, 4}, 4}, {{2, 0x13, 4}, 2}};
+    } cases[] = {
+        {{0x02, 0x12, 4}, 4}, {{0x02, 0x81, 4}, 4}, {{0x08, 0x09, 7}, 7}, {{2, 0x13, 4}, 2}};
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         struct rw_buf bytes = {0}, batch = {0};
         log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
