@@ -9,6 +9,7 @@
 #include "log/splice.h"
 #include "log/tiered.h"
 #include "log/txn.h"
+#include "log/state.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
@@ -40,7 +41,7 @@ static int produce(struct log_test *t, int64_t producer, int sequence, struct rw
     struct rw_buf batch = {0};
     struct rw_append_info info;
     args.as_leader = true;
-    args.now_ms = 1000;
+    args.now_ms = args.now_ms ? args.now_ms : 1000;
     log_test_producer_batch(&batch, producer, 0, sequence, RECORDS, 20);
     const int rc = rw_log_append(t->log, batch.p, batch.n, &args, &info);
     rw_buf_deinit(&batch);
@@ -241,7 +242,7 @@ static void the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected(v
     flip(&t, END - RECORDS, RW_BATCH_HEADER_SIZE, 1);
     open_log(&t, (struct rw_log_open_args){.recovery_point = END});
     assert_int_equal(produce(&t, 7, END - RECORDS, waiting), RW_E_SEQUENCE);
-    assert_int_equal(produce(&t, 8, 0, waiting), RW_OK);
+    assert_int_equal(produce(&t, 8, 0, alone), RW_OK);
     assert_int_equal(produce(&t, 7, END + RECORDS, alone), RW_E_SEQUENCE);
     assert_int_equal(produce(&t, 7, END, alone), RW_OK);
     assert_int_equal(rw_log_end(t.log), END + 2 * RECORDS);
@@ -549,6 +550,24 @@ static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
     }
 }
 
+static void only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair(void **state)
+{
+    (void)state;
+    const struct rw_append_args waiting = {.awaits_repair = true};
+    struct log_test t;
+    fill(&t, END);
+    flip(&t, END - RECORDS, RW_BATCH_HEADER_SIZE, 1);
+    open_log(&t, (struct rw_log_open_args){.recovery_point = END});
+    const struct rw_append_args late = {.awaits_repair = true,
+                                        .now_ms = t.log->skipped_at_ms + RW_PRODUCERS_SILENT_MS};
+    assert_int_equal(produce(&t, 8, 0, waiting), RW_E_SEQUENCE);
+    assert_int_equal(produce(&t, 8, 0, late), RW_OK);
+    assert_int_equal(produce(&t, 8, RECORDS, waiting), RW_OK);
+    t.log->skipped_at_ms = 999; /* the batches of this test are newer */
+    assert_int_equal(produce(&t, 9, 0, waiting), RW_OK);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -574,6 +593,7 @@ int main(void)
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
+        cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
