@@ -222,8 +222,26 @@ static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
     return RW_OK;
 }
 
-/* The next batch may have a wrong offset too. Then the third either has the confirmed offset that
- * follows without any gap, or overlaps the next one in a way that no single flip explains. */
+/* `third`, at `at`, overlaps `next`, which follows b. RW_E_CORRUPT: no single flipped bit explains
+ * that, but one in b and one in `next` do. */
+static int judge_later_overlap(struct rw_scan *s, const struct rw_batch *b,
+                               const struct rw_batch *next, uint64_t at,
+                               const struct rw_batch *third)
+{
+    struct rw_batch fourth;
+    if (would_fit(next, rw_batch_last_offset(b) + 1, third->base_offset) ||
+        !would_fit(b, s->offset, rw_min(third->base_offset, rw_batch_last_offset(b))) ||
+        !would_fit(next, s->offset + b->last_offset_delta + 1, third->base_offset))
+        return RW_OK;
+    const int rc = peek_header(s, at + rw_batch_size(third), &fourth);
+    if (rc && rc != RW_E_CORRUPT)
+        return rc;
+    const int64_t below = rc ? s->below : rw_min(fourth.base_offset, s->below);
+    return would_fit(third, rw_batch_last_offset(next) + 1, below) ? RW_OK : RW_E_CORRUPT;
+}
+
+/* The next batch may have a wrong offset too. Then the third overlaps it, or has the confirmed
+ * offset that follows if there is no gap before b. */
 static int check_against_third(struct rw_scan *s, const struct rw_batch *b)
 {
     struct rw_batch next = *b, third = *b;
@@ -236,23 +254,21 @@ static int check_against_third(struct rw_scan *s, const struct rw_batch *b)
         at += rw_batch_size(&next);
         rc = peek_header(s, at, &third);
     }
-    if (rc || third.base_offset < s->offset || third.base_offset - s->offset < offsets)
+    if (rc || third.base_offset < s->offset)
         return rc == RW_E_CORRUPT ? RW_OK : rc;
-    if (next.base_offset == rw_batch_last_offset(b) + 1 && in_order(s, &next) &&
-        third.base_offset <= next.base_offset &&
-        !would_fit(&third, rw_batch_last_offset(&next) + 1, s->below))
-        return RW_E_CORRUPT;
-    if (third.base_offset - s->offset == offsets && (rc = confirm_offset(s, at, &third)) == RW_OK)
-        return RW_E_CORRUPT;
-    return rc == RW_E_CORRUPT ? RW_OK : rc;
+    if (third.base_offset - s->offset == offsets &&
+        would_fit(b, s->offset, s->offset + b->last_offset_delta + 1) &&
+        (rc = confirm_offset(s, at, &third)) != RW_E_CORRUPT)
+        return rc ? rc : RW_E_CORRUPT;
+    return third.base_offset > rw_batch_last_offset(&next)
+               ? RW_OK
+               : judge_later_overlap(s, b, &next, at, &third);
 }
 
 static int check_gap(struct rw_scan *s, const struct rw_batch *b)
 {
-    const uint64_t bits = (uint64_t)b->base_offset ^ (uint64_t)s->offset;
-    const bool may_be_one_flip = (bits & (bits - 1)) == 0;
     const int rc = check_against_next(s, b);
-    return rc || !may_be_one_flip ? rc : check_against_third(s, b);
+    return rc ? rc : check_against_third(s, b);
 }
 
 int rw_scan_next(struct rw_scan *s)

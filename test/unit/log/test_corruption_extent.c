@@ -78,8 +78,8 @@ static void a_synced_segment_after_corruption_is_kept(void **state)
         assert_extent(true, slot, 3 * RECORDS, 4 * RECORDS);
 }
 
-/* The offset of the first batch that a scan of these bytes believes. */
-static int64_t first_intact(const struct rw_buf *bytes, int64_t end, bool is_contiguous)
+/* The position of the first batch that a scan of these bytes believes. */
+static uint64_t first_intact(const struct rw_buf *bytes, int64_t end, bool is_contiguous)
 {
     struct log_test t;
     struct rw_file *file;
@@ -93,11 +93,11 @@ static int64_t first_intact(const struct rw_buf *bytes, int64_t end, bool is_con
     rw_scan_expect(&scan, 0, end, is_contiguous);
     assert_int_equal(rw_scan_next_intact(&scan, &body, &skipped), 1);
     assert_int_equal(skipped, scan.at > 0);
-    const int64_t offset = scan.batch.base_offset;
+    const uint64_t at = scan.at;
     rw_scan_deinit(&scan);
     rw_file_close(file);
     log_test_deinit(&t);
-    return offset;
+    return at;
 }
 
 /* This needs no coincidence of eight bytes: sequence 0 and the record count read as that offset. */
@@ -112,7 +112,7 @@ static void the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch(
     bytes.p[SEQUENCE_AT + MAGIC_AT] = RW_BATCH_MAGIC;
     rw_batch_set_base_offset(second.p, RECORDS);
     rw_buf_add(&bytes, second.p, second.n);
-    assert_int_equal(first_intact(&bytes, INT64_MAX, true), RECORDS);
+    assert_int_equal(first_intact(&bytes, INT64_MAX, true), bytes.n - second.n);
     rw_buf_deinit(&bytes);
     rw_buf_deinit(&second);
 }
@@ -268,24 +268,28 @@ static void a_replica_that_cannot_read_its_latest_epoch_is_copied(void **state)
     log_test_deinit(&t);
 }
 
-/* The batches were at 0 and 2, or at 0 and 1. In the last case the gap is real, and only the second
- * offset is corrupt. */
 static void two_adjacent_flipped_offsets_do_not_pass_for_compaction(void **state)
 {
     (void)state;
-    enum { BATCHES = 3, END = 11 };
+    enum { BATCHES = 4 };
     const struct {
-        int64_t offsets[BATCHES], first_intact;
+        uint64_t offsets[BATCHES], flips[BATCHES];
+        int64_t end;
+        size_t skipped;
     } cases[] = {
-        {{0x02, 0x12, 4}, 4}, {{0x02, 0x81, 4}, 4}, {{0x08, 0x09, 7}, 7}, {{2, 0x13, 4}, 2}};
+        {{0, 2, 4, 5}, {2, 16}, 11, 2},       {{0, 1, 4, 5}, {2, 128}, 11, 2},
+        {{0, 1, 7, 10}, {8, 8}, 11, 2},       {{16, 20, 24, 28}, {8, 8}, 139, 2},
+        {{16, 20, 24, 28}, {32, 32}, 139, 2}, {{16, 20, 24, 28}, {64, 64}, 139, 2},
+        {{2, 3, 4, 5}, {0, 16}, 11, 0},       {{16, 20, 24, 28}, {0, 0, 16}, 139, 0},
+    };
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         struct rw_buf bytes = {0}, batch = {0};
         log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
         for (int k = 0; k < BATCHES; k++) {
-            rw_batch_set_base_offset(batch.p, cases[i].offsets[k]);
+            rw_batch_set_base_offset(batch.p, (int64_t)(cases[i].offsets[k] ^ cases[i].flips[k]));
             rw_buf_add(&bytes, batch.p, batch.n);
         }
-        assert_int_equal(first_intact(&bytes, END, false), cases[i].first_intact);
+        assert_int_equal(first_intact(&bytes, cases[i].end, false), cases[i].skipped * batch.n);
         rw_buf_deinit(&bytes);
         rw_buf_deinit(&batch);
     }
