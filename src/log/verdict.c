@@ -28,8 +28,10 @@ static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
             e->manifest_state == RW_FILE_MISSING && is_readable && !e->has_own_files;
         return has_lost_manifest(e) && !may_be_kafkas ? RW_EPOCHS_UNKNOWN : RW_EPOCHS_UNCHECKED;
     }
-    /* The checkpoint is written first, so a crash can leave it one entry ahead of the manifest. */
-    if (is_readable && (crc == e->epochs_crc || crc == e->previous_epochs_crc))
+    /* The checkpoint is written first, so a crash can leave it one entry ahead of the manifest.
+     * With a bad slot that entry may be old, and no checksum covers it. */
+    if (is_readable &&
+        (crc == e->epochs_crc || (crc == e->previous_epochs_crc && !e->has_bad_slot)))
         return RW_EPOCHS_VERIFIED;
     const bool was_never_written =
         crc == RW_NO_EPOCHS_FILE_CRC && e->epochs_state == RW_FILE_MISSING && !e->has_bad_slot;

@@ -6,7 +6,8 @@
  * does not present what is unknown as fact.
  *
  *   manifest                   epoch checkpoint                leader epochs
- *   has a checksum             matches, or has one more entry  VERIFIED
+ *   has a checksum             matches                         VERIFIED
+ *   has a checksum             has one more entry              VERIFIED, if both slots are intact
  *   says that there is none    missing                         VERIFIED, if both slots are intact
  *   has a checksum             anything else                   UNKNOWN
  *   corrupt                    any                             UNKNOWN

@@ -65,7 +65,8 @@ static bool make_evidence(int number, struct rw_log_evidence *e, struct rw_manif
 static void check_epochs(const struct rw_log_evidence *e, const struct rw_recovery_verdict *v)
 {
     const int64_t stored = e->manifest->epochs_crc;
-    const bool matches = stored == CRC && (e->epochs_crc == CRC || e->previous_epochs_crc == CRC);
+    const bool matches = stored == CRC && (e->epochs_crc == CRC ||
+                                           (e->previous_epochs_crc == CRC && !e->has_bad_slot));
     const bool is_unflushed =
         stored == RW_NO_EPOCHS_FILE_CRC && e->epochs_state == RW_FILE_MISSING && !e->has_bad_slot;
     assert_int_equal(v->epochs == RW_EPOCHS_VERIFIED, matches || is_unflushed);
