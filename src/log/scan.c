@@ -184,20 +184,26 @@ static int judge_overlap(struct rw_scan *s, const struct rw_batch *b, uint64_t n
     return RW_E_CORRUPT;
 }
 
+/* Its offsets show that an earlier batch is corrupt, but only if its own CRC is right. */
+static int refute_if_intact(struct rw_scan *s, uint64_t at, const struct rw_batch *witness)
+{
+    const uint8_t *p;
+    const int rc = rw_batch_size(witness) > RW_SCAN_BATCH_MAX ? RW_E_CORRUPT
+                                                              : check_batch_crc(s, at, witness, &p);
+    return rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc ? rc : RW_E_CORRUPT;
+}
+
 /* `next` has an impossible offset. If it is intact, and correcting one bit can only put it where b
  * claims to be or earlier, then the offset of b is corrupt too. */
 static int check_room_for(struct rw_scan *s, const struct rw_batch *b, uint64_t next_at,
                           const struct rw_batch *next)
 {
-    const uint8_t *p;
     const int64_t last = rw_batch_last_offset(b);
     const int64_t below = rw_min(s->below - next->last_offset_delta - 1, last);
     if (would_fit(next, last + 1, s->below) || !would_fit(b, s->offset, below) ||
-        !would_fit(next, s->offset + b->last_offset_delta + 1, s->below) ||
-        rw_batch_size(next) > RW_SCAN_BATCH_MAX)
+        !would_fit(next, s->offset + b->last_offset_delta + 1, s->below))
         return RW_OK;
-    const int rc = check_batch_crc(s, next_at, next, &p);
-    return rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc ? rc : RW_E_CORRUPT;
+    return refute_if_intact(s, next_at, next);
 }
 
 /* The batch at s->next lies behind a gap, so any higher offset would be in order too. Only an
@@ -237,7 +243,9 @@ static int judge_later_overlap(struct rw_scan *s, const struct rw_batch *b,
     if (rc && rc != RW_E_CORRUPT)
         return rc;
     const int64_t below = rc ? s->below : rw_min(fourth.base_offset, s->below);
-    return would_fit(third, rw_batch_last_offset(next) + 1, below) ? RW_OK : RW_E_CORRUPT;
+    return would_fit(third, rw_batch_last_offset(next) + 1, below)
+               ? RW_OK
+               : refute_if_intact(s, at - rw_batch_size(next), next);
 }
 
 /* The next batch may have a wrong offset too. Then the third overlaps it, or has the confirmed

@@ -157,8 +157,7 @@ static int rest_of(struct rw_segment *s, uint64_t size, bool last, uint64_t *ret
     return rc;
 }
 
-/* Unreadable bytes at the end of the file are reported as such, not through the entries for them.
- */
+/* An entry for unreadable bytes at the end of the file is no fault of the index. */
 static int check_indexes(struct check *c, const struct rw_index_view *offsets,
                          const struct rw_index_view *times)
 {

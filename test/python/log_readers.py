@@ -20,7 +20,7 @@ FIRST = "0" * 20 + ".log"
 def filled(count: int, **settings: object) -> tuple[Log, Path]:
     directory = Path(in_memory(), "log")
     log = Log(directory, **settings)
-    first_ms = time.time_ns() // 1000000 - count  # distinct times, whatever the speed of the machine
+    first_ms = time.time_ns() // 1000000 - count  # distinct times, on a fast machine too
     for i in range(count):
         log.append(b"%04d" % i + b"x" * 996, timestamp_ms=first_ms + i)
     return log, directory

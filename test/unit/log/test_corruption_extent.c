@@ -295,6 +295,23 @@ static void two_adjacent_flipped_offsets_do_not_pass_for_compaction(void **state
     }
 }
 
+static void a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before(void **state)
+{
+    (void)state;
+    enum { DELTA_AT = 26 };
+    const int64_t offsets[] = {18, 20, 24, 25};
+    struct rw_buf bytes = {0}, batch = {0};
+    log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
+    for (size_t i = 0; i < sizeof(offsets) / sizeof(*offsets); i++) {
+        rw_batch_set_base_offset(batch.p, offsets[i]);
+        rw_buf_add(&bytes, batch.p, batch.n);
+    }
+    bytes.p[batch.n + DELTA_AT] = 4;
+    assert_int_equal(first_intact(&bytes, 26, false), 0);
+    rw_buf_deinit(&bytes);
+    rw_buf_deinit(&batch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +324,7 @@ int main(void)
         cmocka_unit_test(a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair),
         cmocka_unit_test(a_replica_that_cannot_read_its_latest_epoch_is_copied),
         cmocka_unit_test(two_adjacent_flipped_offsets_do_not_pass_for_compaction),
+        cmocka_unit_test(a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
