@@ -227,7 +227,9 @@ def _():
 
 @scenario("without the controller, records flow and changes are refused")
 def _():
-    c = Cluster()
+    # Kafka's controller writes a record every 500 ms. If only some brokers get the last one before
+    # the kill, the others cannot know that they still lead, and acks=1 has to wait.
+    c = Cluster(metadata_max_idle_interval_ms=0)
     writer, reader = under_load(c)
     c.create("one")
     before = c.settled("t")
