@@ -4,9 +4,9 @@
  *
  * 1. A log is out if another one's high watermark proves that it lacks a committed record.
  * 2. Of the last known replicas that are left, the one with the latest record is taken. One that
- *    calls itself unfit comes last, unless it continues a log that has lost records. Where two have
- * different records at one offset, an epoch with whose leader a log has agreed counts like a record
- * of that epoch (part/part.h).
+ *    calls itself unfit comes last, unless it continues a log that may have lost committed records.
+ *    Where two have different records at one offset, an epoch with whose leader a log has agreed
+ *    counts like a record of that epoch (part/part.h).
  * 3. Any other replica takes its place if its log is known to continue that one, or is committed
  *    beyond its end; an unfit one only as in rule 2. Not so one that has missed an unclean
  *    election, nor one that would bring deleted records back while two last known replicas show no
@@ -146,9 +146,22 @@ static bool is_later(const rw_log_report *a, const rw_log_report *b)
     return ends_later(a, b);
 }
 
-static bool has_what_it_lost(const rw_log_report *a, const rw_log_report *b)
+/* What a short log lost was not committed if it still has all records of a sound candidate. */
+static bool may_have_lost_committed(const struct rw_plan *p, const rw_log_report *log)
 {
-    return b->log_state == RW_LOG_SHORT && continues(a, b);
+    for (int32_t i = 0; i < p->last_known.n; i++) {
+        const rw_log_report *other = log_of(p, p->last_known.id[i]);
+        if (other && is_sound(other) && !lacks_committed(p, other) &&
+            rw_logs_agree_below(log, other) == other->log_end)
+            return false;
+    }
+    return log->log_state == RW_LOG_SHORT;
+}
+
+static bool has_what_it_lost(const struct rw_plan *p, const rw_log_report *a,
+                             const rw_log_report *b)
+{
+    return continues(a, b) && may_have_lost_committed(p, b);
 }
 
 static bool is_better(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
@@ -158,7 +171,7 @@ static bool is_better(const struct rw_plan *p, const rw_log_report *a, const rw_
         return b_lacks;
     if (is_unfit(a) == is_unfit(b))
         return is_later(a, b);
-    return is_unfit(a) ? has_what_it_lost(a, b) : !has_what_it_lost(b, a);
+    return is_unfit(a) ? has_what_it_lost(p, a, b) : !has_what_it_lost(p, b, a);
 }
 
 static int32_t count_sound_candidates(const struct rw_plan *p)
@@ -191,7 +204,7 @@ static bool has_committed_beyond(const rw_log_report *a, const rw_log_report *b)
 
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
-    return (!is_unfit(a) || has_what_it_lost(a, b)) &&
+    return (!is_unfit(a) || has_what_it_lost(p, a, b)) &&
            (continues(a, b) || has_committed_beyond(a, b) || overrules(p, a, b)) &&
            (deleted_below(a) >= deleted_below(b) || count_sound_candidates(p) < 2);
 }
@@ -278,8 +291,10 @@ bool rw_recovery_is_in_doubt(const struct rw_plan *p, int32_t chosen)
     const bool is_proven = knows_epochs(own) && own->log_state != RW_LOG_SHORT;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const rw_log_report *other = log_of(p, p->replicas.id[i]);
-        if (is_unheard(p, p->replicas.id[i]) || (!is_proven && other && other != own &&
-                                                 rw_logs_agree_below(own, other) < other->log_end))
+        const bool has_more =
+            other && other != own && rw_logs_agree_below(own, other) < other->log_end;
+        /* An unfit log loses whatever it holds, and the winner may have been rolled back. */
+        if (is_unheard(p, p->replicas.id[i]) || (has_more && (!is_proven || is_unfit(other))))
             return true;
     }
     return false;

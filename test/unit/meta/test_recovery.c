@@ -774,6 +774,26 @@ static void an_unfit_replica_that_continues_two_short_candidates_wins(void **tes
     assert_int_equal(topic(c)->partitions[0].leader, 1);
 }
 
+/* Otherwise a replica that no follower can reach is elected again each time it resigns. */
+static void an_unfit_replica_loses_if_a_sound_candidate_confirms_the_short_one(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    report_unfit(c, 1, 3);
+    report_short(c, 2, 0);
+    assert_int_equal(report(c, 3, "00", 0), 2);
+}
+
+static void an_election_that_passes_over_a_longer_unfit_log_is_in_doubt(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    report_unfit(c, 2, 3);
+    report(c, 1, "0", 0);
+    assert_int_equal(report(c, 3, "00", 0), 3);
+    assert_int_equal(topic(c)->partitions[0].unheard_epoch, topic(c)->partitions[0].leader_epoch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -824,6 +844,8 @@ int main(void)
         CASE(an_unclean_election_takes_the_best_replica),
         CASE(reports_that_are_not_renewed_are_forgotten),
         CASE(an_unfit_replica_that_continues_two_short_candidates_wins),
+        CASE(an_unfit_replica_loses_if_a_sound_candidate_confirms_the_short_one),
+        CASE(an_election_that_passes_over_a_longer_unfit_log_is_in_doubt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
