@@ -35,7 +35,10 @@ void rw_log_note_damage(struct rw_log *log, struct rw_range range)
 void rw_log_forget_damage(struct rw_log *log, struct rw_range range)
 {
     rw_log_lock(log);
-    log->manifest_file.is_dirty |= rw_ranges_remove(&log->manifest.damage, range);
+    if (rw_ranges_remove(&log->manifest.damage, range)) {
+        log->manifest_file.is_dirty = true;
+        atomic_store(&log->is_recall_blocked, false);
+    }
     rw_log_unlock(log);
 }
 
@@ -69,15 +72,18 @@ bool rw_log_knows_aborted_from(struct rw_log *log, int64_t offset)
     return knows;
 }
 
-void rw_log_note_patch(struct rw_log *log, struct rw_range range)
+void rw_log_widen_range(struct rw_log *log, struct rw_range *all, struct rw_range range)
 {
-    struct rw_range *all = &log->patched;
-    if (rw_log_knows_aborted_from(log, range.from))
-        return;
     rw_log_lock(log);
     all->from = all->from < all->below ? rw_min(all->from, range.from) : range.from;
     all->below = rw_max(all->below, range.below);
     rw_log_unlock(log);
+}
+
+void rw_log_note_patch(struct rw_log *log, struct rw_range range)
+{
+    if (!rw_log_knows_aborted_from(log, range.from))
+        rw_log_widen_range(log, &log->patched, range);
 }
 
 int64_t rw_log_dropped_below(struct rw_log *log)

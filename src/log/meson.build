@@ -9,7 +9,7 @@ log_lib = static_library('rw_log',
   'ranges.c', 'manifest.c', 'manifest_file.c', 'old_labels.c', 'damage.c', 'missing.c', 'lost.c', 'checked.c', 'read_check.c',
   'splice.c', 'substitute.c', 'reopen.c',
   'sync_point.c', 'reader_index.c', 'resume.c',
-  'resume_file.c', 'producers_replay.c', 'producers_memo.c', 'producers_recall.c', 'refresh.c', 'verify.c', 'repair.c', 'scrub.c', 'remove.c', 'copy_aside.c', 'write_again.c', 'identity.c', 'offset_table.c', 'inventory.c', 'judge.c', 'dir.c', 'journal.c', 'pressure.c', 'shortfall.c',
+  'resume_file.c', 'producers_replay.c', 'txn_lost_markers.c', 'producers_memo.c', 'producers_recall.c', 'refresh.c', 'verify.c', 'repair.c', 'scrub.c', 'remove.c', 'copy_aside.c', 'write_again.c', 'identity.c', 'offset_table.c', 'inventory.c', 'judge.c', 'dir.c', 'journal.c', 'pressure.c', 'shortfall.c',
   'compact/backlog.c', 'compact/pass.c', 'compact/key_map.c', 'compact/copy.c', 'compact/filter.c', 'compact/output.c', 'compact/swap.c', 'compact/swap_recover.c',
   include_directories: inc, dependencies: [base, batch], pic: true)
 log = declare_dependency(link_with: log_lib, include_directories: inc, dependencies: [base, batch])

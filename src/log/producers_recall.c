@@ -67,6 +67,7 @@ static void note_corruption(struct recall *r, int64_t offset)
 {
     if (!r->log->is_replica || offset < rw_log_start(r->log) || offset >= r->below)
         return;
+    atomic_store(&r->log->is_recall_blocked, r->now_ms == ON_DEMAND);
     rw_log_note_damage(r->log, (struct rw_range){offset, offset + 1});
     r->awaits_repair = true;
 }
@@ -162,6 +163,7 @@ static int recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
     struct rw_locate at = {.at = 0};
     bool all = false;
     log->has_recalled_all = false;
+    atomic_store(&log->is_recall_blocked, false);
     rw_producers_init(&r.seen);
     if (!anybody_lacks(&r))
         return RW_OK;
@@ -191,6 +193,7 @@ bool rw_log_recall_late(struct rw_log *log, int64_t producer_id)
     if (log->has_recalled_all ||
         !is_lacking(rw_producers_find(&log->producers, producer_id), ON_DEMAND))
         return false;
-    log->has_recalled_all = recall_batches(log, rw_log_end(log), ON_DEMAND) == RW_OK;
+    if (!atomic_load(&log->is_recall_blocked) || !rw_log_is_damaged(log))
+        log->has_recalled_all = recall_batches(log, rw_log_end(log), ON_DEMAND) == RW_OK;
     return true;
 }

@@ -96,13 +96,33 @@ static int load_snapshot(struct rw_log *log, int64_t *ret_from)
 struct replay {
     int64_t producers_from, epochs_from;
     int64_t now_ms;
+    int64_t markers_from;        /* all markers below it are accounted for */
+    struct rw_txn_index indexed; /* the entries that the replay replaces */
 };
 
-static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct replay *r,
-                        bool is_corrupt)
+static int skip_markers_below(struct rw_log *log, const struct replay *r, int64_t below)
+{
+    return rw_log_skip_markers(log, (struct rw_range){r->markers_from, below}, &r->indexed);
+}
+
+/* A corrupt batch counts as data if both its size and its attributes say so. */
+static int account_for_markers(struct rw_log *log, const struct rw_batch *b, struct replay *r,
+                               bool is_corrupt)
+{
+    enum { MARKER_BYTES = 78 };
+    if (is_corrupt && (rw_batch_is_control(b) || rw_batch_size(b) == MARKER_BYTES))
+        return RW_OK;
+    const int rc = skip_markers_below(log, r, b->base_offset);
+    r->markers_from = rw_max(r->producers_from, rw_batch_last_offset(b) + 1);
+    return rc;
+}
+
+static int replay_batch(struct rw_log *log, struct rw_scan *scan, struct replay *r, bool is_corrupt)
 {
     const struct rw_batch *b = &scan->batch;
-    int rc = RW_OK;
+    int rc = account_for_markers(log, b, r, is_corrupt);
+    if (rc)
+        return rc;
     if (rw_batch_last_offset(b) >= r->epochs_from) {
         rc = rw_epochs_reserve(&log->epochs, 1);
         if (rc)
@@ -148,7 +168,7 @@ static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct re
     return 1;
 }
 
-static int replay_segment(struct rw_log *log, size_t i, int64_t from, const struct replay *r)
+static int replay_segment(struct rw_log *log, size_t i, int64_t from, struct replay *r)
 {
     struct rw_segment *s = log->segments[i];
     int64_t end = rw_log_segment_end(log, i);
@@ -183,13 +203,16 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, const stru
     return rc;
 }
 
-static int replay_from(struct rw_log *log, int64_t from, const struct replay *r)
+static int replay_from(struct rw_log *log, int64_t from, struct replay *r)
 {
-    int rc = RW_OK;
-    rw_log_forget_aborted(log, r->producers_from);
+    int rc = rw_log_forget_aborted(log, r->producers_from, &r->indexed);
+    r->markers_from = r->producers_from;
     if (from < atomic_load(&log->end))
         for (size_t i = rw_log_segment_at(log, from); i < log->segments_n && !rc; i++)
             rc = replay_segment(log, i, from, r);
+    if (!rc)
+        rc = skip_markers_below(log, r, atomic_load(&log->end));
+    rw_txn_index_deinit(&r->indexed);
     if (rc)
         return rc;
     const int64_t first = rw_max(r->producers_from, atomic_load(&log->start));
@@ -206,7 +229,7 @@ static int replay_from(struct rw_log *log, int64_t from, const struct replay *r)
 /* Reads the whole log: a transaction may have begun many segments before its marker. */
 static int rebuild_txn_indexes(struct rw_log *log)
 {
-    const struct replay r = {.producers_from = log->segments[0]->base, .epochs_from = INT64_MAX};
+    struct replay r = {.producers_from = log->segments[0]->base, .epochs_from = INT64_MAX};
     rw_diag(log->env->diag, RW_WARN, "log", "rebuilding the transaction indexes",
             rw_kv_str("dir", log->dir));
     rw_producers_clear(&log->producers);
@@ -242,7 +265,7 @@ int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
     }
     /* "now": when a producer was last heard of is not in the log; this never forgets one too
      * early. */
-    const struct replay r = {
+    struct replay r = {
         .producers_from = from, .epochs_from = epochs_from, .now_ms = rw_wall_ms(log->env->clock)};
     if (!rc && from > base && from == log->snapshot_at)
         rc = rw_log_recall_batches(log, from, r.now_ms);

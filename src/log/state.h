@@ -58,7 +58,8 @@ struct rw_log {
     bool is_standalone; /* see verdict.h */
     bool stores_sync_points;
     bool resumes;
-    bool has_recalled_all; /* also the batches of producers that seemed silent */
+    bool has_recalled_all;          /* also the batches of producers that seemed silent */
+    _Atomic bool is_recall_blocked; /* that search met corruption, and none was repaired since */
     bool has_lost_producers, awaits_producers; /* see tiered.h */
     bool is_suspect;                           /* see rw_log_is_suspect() */
     bool is_manifest_due;      /* a flush must store it even if all records are durable */
@@ -100,6 +101,7 @@ struct rw_log {
     int64_t skipped_below;
     int64_t skipped_at_ms;
     struct rw_range patched;
+    struct rw_range undecided; /* [L] see rw_log_first_undecided() */
     /* [L] The bases of segments that were deleted before their sync, while a power cut may bring
      * them back torn. first is INT64_MAX if there are none. */
     struct {
@@ -188,6 +190,8 @@ RW_MUST int rw_log_convert_old_labels(struct rw_log *log);
 void rw_log_note_damage(struct rw_log *log, struct rw_range range);
 bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range);
 void rw_log_note_unread_producers(struct rw_log *log, int64_t from);
+/* Makes `all`, which is a field of the log and may be empty, cover the range. */
+void rw_log_widen_range(struct rw_log *log, struct rw_range *all, struct rw_range range);
 /* Call this before corrupt batches are overwritten, because readers see the new bytes at once. */
 void rw_log_note_patch(struct rw_log *log, struct rw_range range);
 
@@ -343,9 +347,16 @@ RW_MUST int rw_log_reserve_markers(struct rw_log *log, struct rw_segment *s, siz
 /* Type of a control batch; -1 when it is damaged, or was emptied by compaction. [W] */
 int16_t rw_log_control_type(struct rw_log *log, const struct rw_batch *batch, const uint8_t *bytes,
                             int32_t *ret_coordinator_epoch);
+/* Indexes the transaction that the marker ended; first_offset is -1 if none was open. [W] */
+void rw_log_note_abort(struct rw_log *log, const struct rw_batch *marker, int64_t first_offset);
 /* rw_log_note_producer() for a control batch. Room for a marker must be reserved. [W] */
 void rw_log_note_marker(struct rw_log *log, const struct rw_batch *batch, const uint8_t *bytes,
                         int64_t now_ms);
+
+/* txn_lost_markers.c: a replay found no intact batch at these offsets. `indexed` has the aborted
+ * transactions that were known before the replay. [W] */
+RW_MUST int rw_log_skip_markers(struct rw_log *log, struct rw_range skipped,
+                                const struct rw_txn_index *indexed);
 
 /* txn_files.c: recovery stands on a control batch; notes an abort that has no .txnindex file. */
 void rw_log_check_abort_is_indexed(struct rw_log *log, struct rw_segment *s, struct rw_scan *scan);
@@ -353,8 +364,8 @@ void rw_log_check_abort_is_indexed(struct rw_log *log, struct rw_segment *s, str
 RW_MUST int rw_log_mark_lost_aborts(struct rw_log *log, struct rw_segment *s);
 /* A .txnindex file for offsets below `below` was damaged or missing. [W] */
 bool rw_log_has_lost_aborts(const struct rw_log *log, int64_t below);
-/* Before a replay from this offset: drops the entries that it will find again. [W] */
-void rw_log_forget_aborted(struct rw_log *log, int64_t from);
+/* Before a replay from this offset: moves the entries that it will find again. [W] */
+RW_MUST int rw_log_forget_aborted(struct rw_log *log, int64_t from, struct rw_txn_index *forgotten);
 /* Writes the .txnindex files that are behind, durably. [W] */
 RW_MUST int rw_log_save_aborted(struct rw_log *log);
 RW_MUST int rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s);

@@ -83,6 +83,8 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
     rw_epochs_truncate_end(&log->epochs, offset);
     log->skipped_below = rw_min(log->skipped_below, offset);
     log->patched.below = rw_min(log->patched.below, offset);
+    log->undecided.below =
+        log->manifest.replay_from < offset ? rw_min(log->undecided.below, offset) : 0;
     rw_log_unlock(log);
     rw_log_note_number(log, &log->manifest.gaps_below,
                        log->contiguous ? 0 : rw_min(log->manifest.gaps_below, offset));

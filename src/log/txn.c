@@ -87,7 +87,7 @@ int16_t rw_log_control_type(struct rw_log *log, const struct rw_batch *batch, co
     return type;
 }
 
-static void note_abort(struct rw_log *log, const struct rw_batch *marker, int64_t first_offset)
+void rw_log_note_abort(struct rw_log *log, const struct rw_batch *marker, int64_t first_offset)
 {
     const int64_t still_open = rw_producers_first_txn(&log->producers);
     const struct rw_aborted_txn txn = {marker->producer_id, first_offset, marker->base_offset,
@@ -109,7 +109,7 @@ void rw_log_note_marker(struct rw_log *log, const struct rw_batch *batch, const 
         return;
     int64_t first_offset = rw_producers_end_txn(&log->producers, batch, coordinator_epoch, now_ms);
     if (type == RW_CONTROL_ABORT)
-        note_abort(log, batch, first_offset);
+        rw_log_note_abort(log, batch, first_offset);
 }
 
 /* ---- look-ups ---- */

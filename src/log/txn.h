@@ -46,5 +46,9 @@ RW_MUST int rw_log_aborted(struct rw_log *log, int64_t from, int64_t below,
 RW_MUST int rw_log_aborted_in(struct rw_log *log, const struct rw_log_range *range, int64_t below,
                               struct rw_txn_index *out);
 
+/* [R] The first offset at or above `from` for which rw_log_aborted() may be wrong, because the
+ * marker of a transaction that is open there may be corrupt. INT64_MAX: there is none. */
+int64_t rw_log_first_undecided(struct rw_log *log, int64_t from);
+
 /* [W] Valid until the next call of a [W] function. */
 const struct rw_producers *rw_log_producers(const struct rw_log *log);

@@ -95,17 +95,23 @@ bool rw_log_has_lost_aborts(const struct rw_log *log, int64_t below)
     return false;
 }
 
-void rw_log_forget_aborted(struct rw_log *log, int64_t from)
+int rw_log_forget_aborted(struct rw_log *log, int64_t from, struct rw_txn_index *forgotten)
 {
+    int rc = RW_OK;
     rw_log_lock(log);
     for (size_t i = rw_log_segment_at(log, from); i < log->segments_n; i++) {
         struct rw_segment *s = log->segments[i];
         size_t kept = rw_txn_index_find(&s->aborted, from);
+        for (size_t k = kept; k < s->aborted.n && !rc; k++)
+            rc = rw_txn_index_add(forgotten, &s->aborted.at[k]);
+        if (rc)
+            break;
         s->aborted_unsaved |= kept < s->aborted.n;
         s->aborted.n = kept;
         s->aborted_lost_from = INT64_MAX;
     }
     rw_log_unlock(log);
+    return rc;
 }
 
 /* The name of the checksum becomes durable with that of the index. A crash between the two causes a

@@ -177,6 +177,12 @@ bool rw_batches_is_in_doubt(const struct rw_batches *r)
            !rw_log_knows_aborted_from(r->source->log, r->batch.base_offset);
 }
 
+static bool is_undecided(const struct rw_batches *r)
+{
+    return rw_batches_is_in_doubt(r) &&
+           rw_log_first_undecided(r->source->log, r->batch.base_offset) == r->batch.base_offset;
+}
+
 static int skip_damage(struct rw_batches *r)
 {
     int64_t intact = 0;
@@ -195,6 +201,10 @@ int rw_batches_next(struct rw_batches *r)
     while (r->at < r->to) {
         int rc = rw_batches_next_stored(r);
         r->met_doubt |= rc == 1 && rw_batches_is_in_doubt(r);
+        if (rc == 1 && is_undecided(r)) {
+            count_damage(r, r->batch.base_offset);
+            continue;
+        }
         if (rc == 1 && !rw_batches_is_committed(r))
             continue;
         if (rc == RW_E_CORRUPT)

@@ -393,4 +393,33 @@ def _():
     same([b"committed"], [value for _, value in visible(row) if value])
 
 
+@scenario("a transaction with a corrupt marker does not take the outcome of the next one")
+def _():
+    b = Broker()
+    b.create("t")
+    b.write("t", ["plain"])
+    p = Producer(b, "one")
+    same("NONE", p.init())
+    for value, commits in (b"committed", True), (b"aborted", False), (b"last", True):
+        p.write("t", 0, value)
+        same("NONE", p.end(commits))
+    until(lambda: len(read_committed(b, "t")) == 3, "a transaction stays open")
+    expected = read_committed(b, "t")
+    back_up(b)
+    b.stop()
+    with open(b.segments("t")[0], "r+b") as f:
+        f.seek(f.read().index(b"committed") + 80)  # in the record of the marker that follows
+        f.write(b"\xff")
+    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
+        os.remove(snapshot)
+    b.start()
+    is_named(b, "2-2")
+    same([(0, b"plain")], visible(fetch_committed(b, "t")))
+    same(["CORRUPT_MESSAGE"], errors(fetch_committed(b, "t", offset=1)))
+    same([(5, b"last")], visible(fetch_committed(b, "t", offset=3)))
+    restore(b, "t")
+    is_healthy(b)
+    same(expected, read_committed(b, "t"))
+
+
 main()

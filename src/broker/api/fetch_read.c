@@ -190,9 +190,12 @@ static int find_range(const struct rw_fetch *f, const struct rw_fetch_item *item
                       bool min_one, struct rw_log_range *ret_range)
 {
     struct rw_log *log = item->base.partition->log;
-    return f->follower >= 0
-               ? rw_log_read(log, item->offset, item->readable, max, min_one, ret_range)
-               : rw_log_read_records(log, item->offset, item->readable, max, min_one, ret_range);
+    if (f->follower >= 0)
+        return rw_log_read(log, item->offset, item->readable, max, min_one, ret_range);
+    const int64_t undecided = f->committed ? rw_log_first_undecided(log, item->offset) : INT64_MAX;
+    const int64_t below = undecided < item->readable ? undecided : item->readable;
+    const int rc = rw_log_read_records(log, item->offset, below, max, min_one, ret_range);
+    return !rc && !ret_range->n && below < item->readable ? RW_E_CORRUPT : rc;
 }
 
 int64_t rw_fetch_measure(struct rw_shard *owner, const struct rw_fetch *f,

@@ -134,7 +134,7 @@ void rw_repair_run(struct rw_repair *r, void (*work)(struct rw_repair *, struct 
 
 /* ---- the end of an attempt ---- */
 
-/* It may take a retry for a new batch, or show an aborted transaction. That lasts moments if
+/* It may take a retry for a new batch, or withhold a transaction. That lasts moments if
  * another replica has what is damaged; if none does, it is better than no leader. */
 static void review_service(struct rw_repair *r)
 {

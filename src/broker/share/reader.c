@@ -116,6 +116,8 @@ int rw_share_is_aborted(const struct rw_share_reader *r)
         return 0;
     if (r->is_cold)
         return rw_txn_index_covers(&r->read.aborted, b->producer_id, b->base_offset);
+    if (rw_log_first_undecided(r->log, b->base_offset) == b->base_offset)
+        return RW_E_CORRUPT;
     int rc = rw_log_aborted(r->log, b->base_offset, b->base_offset + 1, &aborted);
     if (rc == RW_E_RANGE && r->cold->is_tiered)
         rc = RW_E_AGAIN;

@@ -237,6 +237,9 @@ static void a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair(v
         assert_true(rw_log_is_damaged(t.log));
         assert_int_equal(log_test_produce(&t, 7, 0, 100, RECORDS, &info), RW_E_SEQUENCE);
         assert_int_equal(rw_sim_disk_rot(t.disk, path.s, at, 4), RW_OK);
+        /* The log is not searched again until the repair has finished. */
+        assert_int_equal(log_test_produce(&t, 7, 0, retried, RECORDS, &info), RW_E_TIMEOUT);
+        rw_log_forget_damage(t.log, (struct rw_range){0, INT64_MAX});
         assert_int_equal(log_test_produce(&t, 7, 0, retried, RECORDS, &info), RW_OK);
         assert_true(info.duplicate && info.first_offset == retried);
         log_test_deinit(&t);

@@ -1,6 +1,7 @@
 /* Transactions in a log: verification tokens, and the aborted ones against a model. */
 #include "../../property/property.h"
 
+#include "log/damage.h"
 #include "log/path.h"
 #include "log/producers_memo.h"
 #include "log/txn.h"
@@ -127,6 +128,49 @@ static void a_corrupt_offset_after_a_range_hides_no_aborted_transaction(void **s
     log_test_deinit(&t);
 }
 
+enum { MARKER_BYTES = 78, TWO_TXNS_END = 6 };
+
+/* Offsets 2 and 4 are data, 3 and 5 their markers. Returns the position of the first marker. */
+static uint64_t write_two_transactions(struct log_test *t, enum kind first)
+{
+    log_test_open_sim(t, 1);
+    log_test_append(t, 2, 1000, 10);
+    append_entry(t, (struct entry){7, DATA});
+    const uint64_t at = (uint64_t)rw_log_bytes(t->log);
+    append_entry(t, (struct entry){7, first});
+    assert_int_equal(rw_log_bytes(t->log), at + MARKER_BYTES);
+    append_entry(t, (struct entry){7, DATA});
+    append_entry(t, (struct entry){7, first == ABORT ? COMMIT : ABORT});
+    assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
+    return at;
+}
+
+static void flip_and_recover(struct log_test *t, uint64_t at)
+{
+    const struct rw_log_open_args args = {.resumes = true, .synced = TWO_TXNS_END};
+    struct rw_path segment;
+    log_test_close(t, false);
+    assert_int_equal(rw_path_of(&segment, t->dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(t->disk, segment.s, at, 0x20), RW_OK);
+    assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &args, &t->log), RW_OK);
+    assert_int_equal(rw_log_end(t->log), TWO_TXNS_END);
+}
+
+static bool is_aborted(struct log_test *t, int64_t offset)
+{
+    struct rw_txn_index found = {0};
+    assert_int_equal(rw_log_first_undecided(t->log, offset), INT64_MAX);
+    assert_int_equal(rw_log_aborted(t->log, offset, offset + 1, &found), RW_OK);
+    const bool is = rw_txn_index_covers(&found, 7, offset);
+    rw_txn_index_deinit(&found);
+    return is;
+}
+
+static bool is_in_leader_epoch(uint64_t byte)
+{
+    return byte >= 12 && byte < 16;
+}
+
 /* DATA: its transaction is still open. */
 static enum kind outcome_of(const struct entry *model, int64_t offset, int64_t end)
 {
@@ -238,6 +282,50 @@ static void a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none(void **s
     }
 }
 
+static void a_transaction_with_a_corrupt_marker_is_undecided_until_the_repair(void **state)
+{
+    struct log_test t;
+    (void)state;
+    for (uint64_t i = 0; i / 2 < MARKER_BYTES; i++) {
+        const enum kind first = i % 2 ? ABORT : COMMIT;
+        if (is_in_leader_epoch(i / 2))
+            continue;
+        const uint64_t at = write_two_transactions(&t, first) + i / 2;
+        flip_and_recover(&t, at);
+        assert_int_equal(rw_log_first_undecided(t.log, 0), 2);
+        assert_int_equal(is_aborted(&t, 4), first != ABORT);
+        flip_and_recover(&t, at);
+        assert_int_equal(is_aborted(&t, 2), first == ABORT);
+        log_test_deinit(&t);
+    }
+}
+
+static void a_replay_keeps_the_index_entry_of_a_corrupt_abort_marker(void **state)
+{
+    struct log_test t;
+    (void)state;
+    const uint64_t at = write_two_transactions(&t, ABORT);
+    log_test_close(&t, false);
+    assert_int_equal(log_test_open(&t, false, 0), RW_OK); /* this writes the index */
+    flip_and_recover(&t, at + RW_BATCH_HEADER_SIZE);
+    assert_true(rw_log_has_unread_producers(t.log));
+    assert_true(is_aborted(&t, 2));
+    assert_false(is_aborted(&t, 4));
+    log_test_deinit(&t);
+}
+
+static void truncating_a_corrupt_marker_reopens_its_transaction(void **state)
+{
+    struct log_test t;
+    (void)state;
+    flip_and_recover(&t, write_two_transactions(&t, ABORT) + RW_BATCH_HEADER_SIZE);
+    assert_int_equal(rw_log_truncate(t.log, 3), RW_OK);
+    assert_int_equal(rw_log_first_txn(t.log), 2);
+    append_entry(&t, (struct entry){7, ABORT});
+    assert_true(is_aborted(&t, 2));
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +335,9 @@ int main(void)
         cmocka_unit_test(a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none),
         cmocka_unit_test(a_corrupt_offset_after_a_range_hides_no_aborted_transaction),
         property_test(aborts_survive_power_cuts_truncation_and_retention),
+        property_test(a_transaction_with_a_corrupt_marker_is_undecided_until_the_repair),
+        property_test(a_replay_keeps_the_index_entry_of_a_corrupt_abort_marker),
+        property_test(truncating_a_corrupt_marker_reopens_its_transaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
