@@ -80,6 +80,16 @@ static int note_damage(struct rw_scrub *s, uint64_t intact_at, int64_t intact_of
     return RW_E_CORRUPT;
 }
 
+/* After a failed sync, the page cache may show a repair that is not on disk, and that no later sync
+ * would write. So a batch is written again before it stops counting as corrupt. */
+static int rewrite_if_repaired(struct rw_log *log, const struct rw_scan *scan, const uint8_t *bytes)
+{
+    const struct rw_range offsets = {scan->batch.base_offset, scan->offset};
+    return !log->read_only && rw_log_has_damage_in(log, offsets)
+               ? rw_file_write_at(scan->file, scan->at, bytes, rw_batch_size(&scan->batch))
+               : RW_OK;
+}
+
 static int read_batches(struct rw_log *log, struct rw_scrub *s, struct rw_scan *scan, int64_t below,
                         uint64_t until)
 {
@@ -90,6 +100,9 @@ static int read_batches(struct rw_log *log, struct rw_scrub *s, struct rw_scan *
            (rc = rw_scan_next_intact(scan, &bytes, &skipped)) == 1) {
         if (skipped)
             return note_damage(s, scan->at, scan->batch.base_offset);
+        const int failure = rewrite_if_repaired(log, scan, bytes);
+        if (failure)
+            return failure;
         if (rw_log_correct_epoch(log, s->segment, scan))
             return RW_E_IO;
         s->bytes_read += scan->next - s->at;
