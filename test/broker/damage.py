@@ -393,6 +393,16 @@ def _():
     same([b"committed"], [value for _, value in visible(row) if value])
 
 
+def corrupt_marker_after(b, value):
+    b.stop()
+    with open(b.segments("t")[0], "r+b") as f:
+        f.seek(f.read().index(value) + len(value) + 70)  # in the record of the marker
+        f.write(b"\xff")
+    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
+        os.remove(snapshot)
+    b.start()
+
+
 @scenario("a transaction with a corrupt marker does not take the outcome of the next one")
 def _():
     b = Broker()
@@ -406,20 +416,20 @@ def _():
     until(lambda: len(read_committed(b, "t")) == 3, "a transaction stays open")
     expected = read_committed(b, "t")
     back_up(b)
-    b.stop()
-    with open(b.segments("t")[0], "r+b") as f:
-        f.seek(f.read().index(b"committed") + 80)  # in the record of the marker that follows
-        f.write(b"\xff")
-    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
-        os.remove(snapshot)
-    b.start()
+    corrupt_marker_after(b, b"committed")
     is_named(b, "2-2")
-    same([(0, b"plain")], visible(fetch_committed(b, "t")))
+    assert "marker of a transaction at offset 1," in b.try_rollway("cluster", "health").stdout
+    same([(0, b"plain")], list(visible(fetch_committed(b, "t"))))
     same(["CORRUPT_MESSAGE"], errors(fetch_committed(b, "t", offset=1)))
-    same([(5, b"last")], visible(fetch_committed(b, "t", offset=3)))
+    same([b"last"], read_committed(b, "t", offset=3))
     restore(b, "t")
     is_healthy(b)
     same(expected, read_committed(b, "t"))
+    step("without a later marker, the transaction does not pass for the end of the log")
+    b.write("t", ["after"])
+    corrupt_marker_after(b, b"last")
+    is_named(b, "6-6")
+    same(["CORRUPT_MESSAGE"], errors(fetch_committed(b, "t", offset=5)))
 
 
 main()

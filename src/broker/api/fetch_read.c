@@ -42,6 +42,11 @@ static void note_positions(const struct rw_fetch *f, struct rw_fetch_item *item)
     item->readable = is_follower ? part->end : rw_part_readable(part, f->committed);
 }
 
+static bool is_undecided(const struct rw_partition *p, int64_t offset)
+{
+    return p->damage.repair && p->log && rw_log_first_undecided(p->log, offset) == offset;
+}
+
 /* KIP-595 style: the client's last epoch ended elsewhere in our log. True: there is nothing to
  * read. */
 static bool check_divergence(struct rw_fetch_item *item, const struct rw_partition *p)
@@ -174,6 +179,8 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     if (item->offset >= item->readable && f->follower < 0 && !f->any_replica &&
         rw_partition_sends_readers_away(p))
         item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    else if (item->offset >= item->readable && f->committed && is_undecided(p, item->readable))
+        item->base.error = RW_KERR_CORRUPT_MESSAGE; /* the awaited marker may never come */
     return !item->base.error && item->offset < item->readable;
 }
 

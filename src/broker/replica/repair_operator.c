@@ -5,6 +5,7 @@
 #include "base/order.h"
 #include "broker/partition/troubles.h"
 #include "log/damage.h"
+#include "log/txn.h"
 
 enum { NAMED_MAX = 3 };
 
@@ -55,6 +56,12 @@ void rw_repair_report(const struct rw_repair *r, const struct rw_ranges *damage)
     struct rw_buf words = {0};
     print_ranges(damage, &words);
     rw_buf_add_str(&words, " are damaged or missing; ");
+    const int64_t undecided = rw_log_first_undecided(r->partition->log, r->partition->part.start);
+    if (undecided != INT64_MAX)
+        rw_buf_printf(&words,
+                      "they may include the marker of a transaction at offset %" PRId64
+                      ", so discarding them can change its outcome or leave it hanging; ",
+                      undecided);
     print_outlook(r, damage, &words);
     rw_partition_trouble_begin(r->partition, RW_TROUBLE_LOG_DAMAGED, "%s",
                                words.failed ? "" : rw_buf_cstr(&words));

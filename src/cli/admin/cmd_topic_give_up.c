@@ -38,8 +38,10 @@ static int print_result(const struct order *o)
             o->cli, RW_EXIT_FAILED, "`rollway cluster health` lists the known corruption",
             "the leader of %s-%d has found no corruption at these offsets", o->topic, o->partition);
     if (!rw_cli_json(o->cli)) {
-        rw_cli_note(o->cli, "%s-%d: no corruption remains in this range; corrupt offsets: %" PRId64,
-                    o->topic, o->partition, o->given_up);
+        rw_cli_note(
+            o->cli,
+            "%s-%d: no corruption remains in this range; number of offsets affected: %" PRId64,
+            o->topic, o->partition, o->given_up);
         return RW_EXIT_OK;
     }
     struct rw_json j = rw_json_begin_object(rw_cli_out(o->cli), 0);
