@@ -40,28 +40,26 @@ bool rw_tier_needs_seed(const struct rw_partition *p)
     const struct rw_tier *t = p->cold.tier;
     if (!t || p->part.role != RW_PART_FOLLOWER)
         return false;
-    const bool has_reported_end = t->fetch_offset > 0 && t->fetch_offset == p->part.end &&
-                                  t->fetch_epoch == p->part.leader_epoch;
+    const bool has_reported_end = p->cold.fetch_offset > 0 && p->cold.fetch_offset == p->part.end &&
+                                  p->cold.fetch_epoch == p->part.leader_epoch;
     return t->behind_epoch == p->part.leader_epoch ||
            (p->part.local_start == p->part.end && p->part.is_outside && !has_reported_end &&
-            t->seeded_epoch != p->part.leader_epoch &&
+            p->cold.seedable_from != p->part.leader_epoch + 1 &&
             (p->config.tier.is_enabled || rw_partition_has_cold(p)));
 }
 
 void rw_tier_keep_log(struct rw_partition *p)
 {
-    if (p->cold.tier)
-        p->cold.tier->seeded_epoch = p->part.leader_epoch;
+    p->cold.seedable_from = p->part.leader_epoch + 1;
 }
 
 void rw_tier_note_fetch(struct rw_partition *p)
 {
-    struct rw_tier *t = p->cold.tier;
     if (p->part.local_start == p->part.end) {
         rw_tier_keep_log(p);
-    } else if (t) {
-        t->fetch_epoch = p->part.leader_epoch;
-        t->fetch_offset = p->part.end;
+    } else {
+        p->cold.fetch_epoch = p->part.leader_epoch;
+        p->cold.fetch_offset = p->part.end;
     }
 }
 
@@ -76,7 +74,7 @@ bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut)
         return false;
     }
     t->behind_epoch = -1;
-    t->seeded_epoch = p->part.leader_epoch;
+    rw_tier_keep_log(p);
     if (p->part.start == p->part.end && seed->start == p->part.end && seed->offset == p->part.end) {
         rw_cold_seed_free(seed);
         return false;
@@ -170,8 +168,8 @@ static void leader_answered(struct rw_node_request *r)
         struct rw_tier *t = p ? p->cold.tier : NULL;
         if (!t || t->ask != ask)
             continue;
-        if (r->code == RW_E_UNSUPPORTED) /* a leader of Apache Kafka has no rows */
-            t->seeded_epoch = q->leader_epoch;
+        if (r->code == RW_E_UNSUPPORTED && q->leader_epoch == p->part.leader_epoch)
+            rw_tier_keep_log(t->partition); /* a leader of Apache Kafka has no rows */
         end_asking(t, is_whole && take_answer(t, q, &told->partitions[i]));
     }
     rw_arena_deinit(&ask->arena);

@@ -352,8 +352,7 @@ struct rw_tier *rw_tier_of(struct rw_partition *p)
                           .for_log.wake = log_woke,
                           .backlog.from = -1,
                           .told.edition = -1,
-                          .behind_epoch = -1,
-                          .seeded_epoch = -1};
+                          .behind_epoch = -1};
     rw_list_init(&t->stirred);
     rw_list_init(&t->to_ask);
     rw_list_init(&t->note_waiters);

@@ -110,9 +110,7 @@ struct rw_tier {
         bool has_same_hole; /* so to ask for all rows again would not fill it */
     } told;
     struct rw_cold_seed *seed;
-    int32_t ask_epoch, seed_epoch, behind_epoch, seeded_epoch; /* leader epochs; -1: never */
-    int32_t fetch_epoch; /* of the last fetch with a log that was not empty */
-    int64_t fetch_offset;
+    int32_t ask_epoch, seed_epoch, behind_epoch; /* leader epochs; -1: never */
 };
 
 /* ---- tier.c ---- */

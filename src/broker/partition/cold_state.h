@@ -17,12 +17,16 @@ struct rw_partition_cold {
     int64_t restored_end;    /* its entry of rollway.cold.restored.ends */
     int32_t restored_epoch;  /* or what that setting has for all partitions */
     uint32_t edition;        /* grows when rows change other than at their end */
-    bool is_copy;            /* its cluster was restored from a backup, and has not taken over */
-    bool has_no_sources;     /* as this replica has found when it led */
-    bool has_resumed;        /* the same: the bucket has nothing behind its end */
-    bool has_sought;         /* it has tried to find the rows that it lacks, in this term */
-    bool is_kept;            /* it has a file of rows, or is to get one */
-    bool is_unsaved;         /* that file is behind */
+    /* What a follower has told its leader. Tiering may be enabled later in the same epoch. */
+    int32_t seedable_from; /* in the leader epoch before it, an empty log takes no seed */
+    int64_t fetch_offset;  /* of the last fetch with a log that was not empty */
+    int32_t fetch_epoch;
+    bool is_copy;        /* its cluster was restored from a backup, and has not taken over */
+    bool has_no_sources; /* as this replica has found when it led */
+    bool has_resumed;    /* the same: the bucket has nothing behind its end */
+    bool has_sought;     /* it has tried to find the rows that it lacks, in this term */
+    bool is_kept;        /* it has a file of rows, or is to get one */
+    bool is_unsaved;     /* that file is behind */
     /* Of the job that has the files. */
     struct {
         struct rw_cold_seed *seed; /* with which a cut begins the log anew */

@@ -13,7 +13,7 @@ enum { EPOCH = 3, END = 10 };
 /* A follower outside the ISR, whose local log ends at END. */
 static void follow(struct rw_partition *p, struct rw_tier *t, int64_t local_start)
 {
-    *t = (struct rw_tier){.partition = p, .behind_epoch = -1, .seeded_epoch = -1};
+    *t = (struct rw_tier){.partition = p, .behind_epoch = -1};
     *p = (struct rw_partition){.cold.tier = t,
                                .config.tier.is_enabled = true,
                                .part = {.role = RW_PART_FOLLOWER,
@@ -31,7 +31,9 @@ static void an_empty_log_keeps_the_end_that_it_reported_to_this_leader(void **st
     struct rw_tier t;
     for (int64_t local_start = 0; local_start <= END; local_start += END) {
         follow(&p, &t, local_start);
+        p.cold.tier = NULL; /* tiering is enabled only after the fetch */
         rw_tier_note_fetch(&p);
+        p.cold.tier = &t;
         p.part.local_start = END;
         assert_false(rw_tier_needs_seed(&p));
         p.part.leader_epoch++;
