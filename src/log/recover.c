@@ -510,9 +510,10 @@ static bool are_epochs_in_doubt(const struct recovery *r, int64_t from)
 /* No CRC covers a batch's epoch, so a verified checkpoint prevails for the offsets that it has. */
 static int overlay_epochs(struct rw_epochs *from_batches, const struct rw_epochs *checkpoint)
 {
-    if (from_batches->went_back)
+    const struct rw_epoch first = checkpoint->at[0];
+    if (from_batches->went_back || rw_epochs_at(from_batches, first.start - 1) > first.epoch)
         rw_epochs_clear(from_batches);
-    rw_epochs_truncate_end(from_batches, checkpoint->at[0].start);
+    rw_epochs_truncate_end(from_batches, first.start);
     const int rc = rw_epochs_reserve(from_batches, checkpoint->n);
     for (size_t i = 0; i < checkpoint->n && !rc; i++)
         rw_epochs_assign(from_batches, checkpoint->at[i].epoch, checkpoint->at[i].start);

@@ -899,6 +899,23 @@ static void nor_one_whose_checksum_line_is_damaged_too(void **state)
     }
 }
 
+/* It has the epoch of the next batch, so the epochs still ascend. */
+static void a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start(void **state)
+{
+    (void)state;
+    struct replica r;
+    fill(&r, RECORDS);
+    assert_int_equal(rw_log_trim(r.t.log, RECORDS + 1), RW_OK);
+    copy_batch(&r, end_of(&r), epoch_of(BATCHES));
+    assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+    log_test_close(&r.t, false);
+    flip(&r, 1, EPOCH_AT + 3, 0);
+    flip(&r, 1, EPOCH_AT + 3, 1);
+    open_replica(&r, false, end_of(&r));
+    assert_int_equal(read_batches(&r), BATCHES + 1);
+    log_test_deinit(&r.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -935,6 +952,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_leaves_no_log_without_its_promise),
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
         cmocka_unit_test(nor_one_whose_checksum_line_is_damaged_too),
+        cmocka_unit_test(a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
