@@ -437,7 +437,7 @@ static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
     if (rw_max(t->by_delta, t->by_count) >= INT64_MAX - UINT32_MAX - 1)
         return;
     t->by_delta += (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
-    t->by_count += rw_load_be32(p + AT_COUNT);
+    t->by_count += rw_max(rw_load_be32(p + AT_COUNT), 1); /* an empty batch has an offset too */
 }
 
 static bool is_expected_by(const struct trail *t, int64_t offset)
