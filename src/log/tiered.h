@@ -38,6 +38,8 @@ RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_
 
 /* [W] The segments below were deleted, not dropped. That is durable before their files go. */
 int64_t rw_log_deleted_below(const struct rw_log *log);
+/* [R] Durably raises that offset, for records that are deleted from a bucket. */
+RW_MUST int rw_log_store_deleted_below(struct rw_log *log, int64_t offset);
 
 /* [R] Before dropped segments lose their files: makes the producer snapshot that follows them
  * durable, if there is one. */

@@ -239,6 +239,22 @@ def _():
     same(made[local_start:], values(b.read("t")))
 
 
+@scenario("records that switching off has deleted do not look missing when the rows file is lost")
+def _():
+    b = Tiered("log.flush.start.offset.checkpoint.interval.ms=600000")
+    made = b.begin()
+    old, local_start = set(b.bucket.records()), b.end("t", 0, LOCAL_START)
+    b.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+    b.configure("t", remote_storage_enable="true")
+    until(lambda: not old & set(b.bucket.objects), "old objects stay")
+    b.stop(signal.SIGKILL)
+    with open(b.data + "/t-0/rollway-cold-rows", "w") as f:
+        f.write("corrupt")
+    b.start()
+    same(local_start, b.start_of("t"))
+    same(made[local_start:], values(b.read("t")))
+
+
 @scenario("a tool that writes the partition, and a backup, leave the cold records alone")
 def _():
     b = Tiered()

@@ -7,8 +7,10 @@
 
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "broker/partition/shared_start.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
+#include "log/tiered.h"
 
 enum { APPENDS_FROM_ROWS = 16 }; /* fewer fit into one page */
 
@@ -17,6 +19,7 @@ struct saving {
     struct rw_tier *tier;
     struct rw_partition *held;
     struct rw_cold_file file;
+    int64_t shared_start;
     size_t first_new; /* of its rows; 0: the whole file is written */
     uint64_t file_bytes, more_bytes;
     uint32_t file_crc, edition;
@@ -46,6 +49,7 @@ static void submit(struct rw_tier *t, void (*work)(struct rw_job *), void (*done
     *s = (struct saving){.job = {.work = work, .done = done},
                          .tier = t,
                          .held = p,
+                         .shared_start = rw_shared_start(p),
                          .first_new = first_new_row(t),
                          .file_bytes = t->saved.file_bytes,
                          .more_bytes = t->saved.more_bytes,
@@ -124,6 +128,9 @@ static void save_work(struct rw_job *job)
     struct saving *s = RW_CONTAINER(job, struct saving, job);
     struct rw_buf bytes = {0};
     s->code = s->first_new > 0 ? append_new_rows(s, &bytes) : write_whole(s, &bytes);
+    /* Otherwise deleted objects would look missing if the rows file is lost. */
+    const int rc = rw_log_store_deleted_below(s->held->log, s->shared_start);
+    s->code = s->code ? s->code : rc;
     rw_buf_deinit(&bytes);
 }
 
