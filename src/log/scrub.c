@@ -229,13 +229,20 @@ int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
 
 int64_t rw_scrub_claimed_offset(struct rw_log *log, const struct rw_scrub *s)
 {
-    uint8_t bytes[sizeof(int64_t)];
+    uint8_t bytes[AT_MAGIC + 1];
     size_t got = 0;
     if (rw_log_is_contiguous(log) || s->damage_bytes < sizeof(bytes) ||
         rw_file_read_at(s->segment->file, s->at, bytes, sizeof(bytes), &got) || got < sizeof(bytes))
         return s->offset;
-    const int64_t claimed = (int64_t)rw_load_be64(bytes);
-    return claimed > s->offset && claimed < s->damage_below ? claimed : s->offset;
+    const uint64_t stored = rw_load_be64(bytes);
+    /* The offset itself may be what is corrupt. compare_first() checks such a guess by the CRC. */
+    const int guesses = bytes[AT_MAGIC] == RW_BATCH_MAGIC ? 64 : 0;
+    for (int bit = -1; bit < guesses; bit++) {
+        const int64_t claimed = (int64_t)(bit < 0 ? stored : stored ^ UINT64_C(1) << bit);
+        if (claimed >= s->offset && claimed < s->damage_below)
+            return claimed;
+    }
+    return s->offset;
 }
 
 int32_t rw_scrub_epoch_at(struct rw_log *log, int64_t offset)

@@ -30,7 +30,8 @@ RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below,
 /* [R] If the damage is one batch with a wrong offset, length or version, which its CRC does not
  * cover, adds that batch to `out` as it was written. */
 RW_MUST int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out);
-/* [R] The base offset in the first damaged header, if a gap may lie before it. Else s->offset. */
+/* [R] The likely base offset of the first damaged batch, if a gap may precede it. Else s->offset.
+ */
 int64_t rw_scrub_claimed_offset(struct rw_log *log, const struct rw_scrub *s);
 /* The leader epoch that the log has noted for that offset. */
 int32_t rw_scrub_epoch_at(struct rw_log *log, int64_t offset);

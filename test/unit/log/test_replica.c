@@ -916,6 +916,21 @@ static void a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start(void
     log_test_deinit(&r.t);
 }
 
+/* A replica that has compacted less would respond with a batch from the gap. */
+static void a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_offset(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_scrub s = {0};
+    fill(&r, 10);
+    flip(&r, 1, LENGTH_AT - 1, 7);
+    assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
+    assert_int_equal(s.offset, RECORDS);
+    assert_int_equal(rw_scrub_claimed_offset(r.t.log, &s), r.stride);
+    rw_scrub_deinit(&s);
+    log_test_deinit(&r.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -953,6 +968,7 @@ int main(void)
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
         cmocka_unit_test(nor_one_whose_checksum_line_is_damaged_too),
         cmocka_unit_test(a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start),
+        cmocka_unit_test(a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_offset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
