@@ -50,6 +50,7 @@ struct rw_sim_state {
     int32_t partition_epoch, leader, leader_epoch;
     unsigned replicas, isr;
     unsigned eligible, last_known; /* KIP-966 */
+    unsigned removing;             /* by a reassignment in progress */
 };
 
 enum { RW_SIM_EPOCHS = 256 };

@@ -21,7 +21,8 @@ static struct rw_sim_state state_of(const struct rw_meta_partition *m)
                                  .replicas = set_of(m->replicas, m->n_replicas),
                                  .isr = set_of(m->isr, m->n_isr),
                                  .eligible = set_of(m->eligible, m->n_eligible),
-                                 .last_known = set_of(m->last_known, m->n_last_known)};
+                                 .last_known = set_of(m->last_known, m->n_last_known),
+                                 .removing = set_of(m->removing, m->n_removing)};
 }
 
 static uint64_t hash_state(const struct rw_meta_partition *m)

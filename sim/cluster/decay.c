@@ -92,7 +92,10 @@ static int look_for_twin(void *arg, const char *name)
 static bool has_twin(const struct rw_sim_node *n, const struct rw_sim_history *h, const char *dir,
                      struct rw_slice batch)
 {
-    const unsigned candidates = h->state.isr | h->state.eligible | h->state.last_known;
+    /* A reassignment does not reread the copies that stay. They were checked when they were made.
+     */
+    const unsigned candidates =
+        (h->state.isr | h->state.eligible | h->state.last_known) & ~h->state.removing;
     for (int id = 1; id <= rw_sim_plan.n_brokers; id++) {
         struct twin t = {rw_sim_node(id)->volume.disk, dir, batch};
         struct rw_vfs *vfs = rw_sim_disk_vfs(t.disk);
