@@ -158,6 +158,17 @@ bool rw_cold_is_usable(const struct rw_cold_name *name, const struct rw_cold_sur
            (is_own(name, s) ? rw_cold_stamp(name) >= s->floor : s->floor == 0);
 }
 
+int64_t rw_cold_void_below(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+{
+    int64_t below = 0;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct rw_cold_name *name = &l->names[i];
+        if (name->note == RW_COLD_RECORDS && is_own(name, s) && rw_cold_stamp(name) < s->floor)
+            below = rw_max(below, name->to);
+    }
+    return rw_cold_rows_count(s->rows) ? rw_min(below, s->rows->at[0].from) : below;
+}
+
 /* The latest epoch decides between histories, as it does between logs. A cluster that has claimed
  * the folder counts its epochs on from those of its backup, so what it has put comes before that.
  */

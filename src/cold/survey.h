@@ -67,6 +67,8 @@ struct rw_cold_surveyor {
 bool rw_cold_is_garbage(const struct rw_cold_name *name, const struct rw_cold_surveyor *s);
 /* Its records may count. */
 bool rw_cold_is_usable(const struct rw_cold_name *name, const struct rw_cold_surveyor *s);
+/* Disabling tiering has deleted the records below it, unless they were uploaded again. */
+int64_t rw_cold_void_below(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s);
 /* Where the log in the bucket ends that it is to go on from; 0: there is none. */
 int64_t rw_cold_sources_end(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s);
 

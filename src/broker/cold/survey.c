@@ -280,12 +280,14 @@ static void remove_garbage(struct rw_cold_survey *v)
 /* ---- 2. holes ---- */
 
 /* A replica that has lost its rows, was restored or was elected uncleanly may not know that its
- * first records were deleted. That they are in no object is no proof of it, but a note is. */
+ * first records were deleted. That they are in no object is no proof of it, but a note is, and so
+ * is a void object. */
 static int64_t proven_start(const struct rw_cold_survey *v)
 {
-    return v->listing.is_doubtful
-               ? 0
-               : rw_min(v->findings.first_present, rw_cold_deleted_below(&v->listing));
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    const int64_t deleted_below =
+        rw_max(rw_cold_deleted_below(&v->listing), rw_cold_void_below(&v->listing, &s));
+    return v->listing.is_doubtful ? 0 : rw_min(v->findings.first_present, deleted_below);
 }
 
 /* Moves those of the found rows to the front whose headers have come, and returns how many. */

@@ -407,6 +407,24 @@ static void prefixes_cover_their_offsets_once_and_few_others(void **state)
         }
 }
 
+static void void_objects_prove_a_deletion_up_to_the_first_row(void **state)
+{
+    (void)state;
+    const struct rw_cold_row uploaded_again = row_of(15, 30, 6);
+    struct rw_cold_rows *rows;
+    list(own, 0, 20, 4);
+    list(own, 30, 40, 5);
+    assert_int_equal(rw_cold_void_below(&listing, &surveyor), 0);
+    surveyor.floor = 5;
+    assert_int_equal(rw_cold_void_below(&listing, &surveyor), 20);
+    assert_int_equal(
+        rw_cold_rows_merge(NULL, &uploaded_again, 1, (struct rw_cold_keep){0, 99, 0}, &rows),
+        RW_OK);
+    surveyor.rows = rows;
+    assert_int_equal(rw_cold_void_below(&listing, &surveyor), 15);
+    rw_cold_rows_unref(rows);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -431,6 +449,7 @@ int main(void)
         TEST(a_set_grows_in_place_and_its_earlier_forms_stay),
         TEST(additions_count_up_to_a_torn_one_and_only_for_their_file),
         TEST(any_change_of_the_file_is_noticed),
+        TEST(void_objects_prove_a_deletion_up_to_the_first_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
