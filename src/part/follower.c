@@ -160,6 +160,12 @@ static bool is_dispensable(const struct step *s)
     return s->part->is_outside || s->part->end < s->event->told.high_watermark;
 }
 
+/* No fetch can ever continue such a log. Its last offset is probably corrupt. */
+static bool ends_inside_batch(const struct step *s)
+{
+    return s->event->straddles && !s->facts->is_in_sync;
+}
+
 static void take_batches(const struct step *s)
 {
     const struct rw_part *p = s->part;
@@ -169,7 +175,7 @@ static void take_batches(const struct step *s)
         s->f->fetch_from = p->end;
     } else if (may_miss_tombstones(s) && is_dispensable(s)) {
         begin_anew(s, 0, RW_CUT_TOMBSTONES);
-    } else if (may_miss_tombstones(s) && !p->has_hole) {
+    } else if ((may_miss_tombstones(s) || ends_inside_batch(s)) && !p->has_hole) {
         /* A restart must not find the gap without the note. */
         enter(s, RW_FOLLOWER_FETCHING, RW_FOLLOWER_NOTE_HOLE);
     } else {

@@ -95,6 +95,7 @@ struct rw_follower_event {
     bool is_adding;
     bool has_records;
     bool overlaps;     /* the first batch begins below the end, at `offset` */
+    bool straddles;    /* and it continues past the end */
     bool is_compacted; /* records are missing in the batches, or before them */
 };
 

@@ -205,11 +205,13 @@ static void cut_log(struct rw_partition *p, struct rw_follower_cut cut)
                                         .offset = cut.offset});
 }
 
-static void note_hole(struct rw_partition *p)
+static void note_hole(struct rw_partition *p, bool straddles)
 {
     rw_partition_trouble_begin(p, RW_TROUBLE_LOG_DAMAGED,
-                               "it may lack tombstones from offset %" PRId64 " on; the log is "
+                               "it %s from offset %" PRId64 " on; the log is "
                                "copied anew when the other replicas can do without it",
+                               straddles ? "does not line up with the leader's batches"
+                                         : "may lack tombstones",
                                p->part.end);
     rw_partition_cut(p, (struct rw_cut){.reason = RW_CUT_PUT_OFF});
 }
@@ -258,7 +260,7 @@ static bool act(struct rw_replica *r, struct turn *t, const struct rw_follower_o
         cut_log(p, out->cut);
         break;
     case RW_FOLLOWER_NOTE_HOLE:
-        note_hole(p);
+        note_hole(p, t->event.straddles);
         break;
     case RW_FOLLOWER_REFUSE:
         rw_partition_trouble_begin(p, RW_TROUBLE_CUT_REFUSED,
@@ -319,6 +321,7 @@ static void find_whole_batches(struct turn *t, struct rw_wire_records records, i
         if (t->bytes == 0) {
             t->event.offset = b.base_offset;
             t->event.overlaps = b.base_offset < next;
+            t->event.straddles = t->event.overlaps && rw_batch_last_offset(&b) >= next;
         }
         t->kinds.has_markers |= rw_batch_is_control(&b);
         t->kinds.has_gaps |= b.base_offset != next;

@@ -251,6 +251,18 @@ static void test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader(void **
     }
 }
 
+static void test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again(void **state)
+{
+    (void)state;
+    begin_in(RW_FOLLOWER_TAKING);
+    event.overlaps = event.straddles = facts.is_in_sync = true;
+    assert_int_equal(step(RW_FOLLOWER_POSITIONS_TAKEN), RW_FOLLOWER_APPEND);
+    facts.is_in_sync = false;
+    assert_int_equal(step(RW_FOLLOWER_POSITIONS_TAKEN), RW_FOLLOWER_NOTE_HOLE);
+    part.has_hole = part.is_outside = facts.has_stepped_back = true;
+    assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_ANEW);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +277,7 @@ int main(void)
         cmocka_unit_test(test_a_candidate_keeps_a_log_that_may_miss_tombstones),
         cmocka_unit_test(test_a_compacted_log_is_filled_by_one_leader),
         cmocka_unit_test(test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader),
+        cmocka_unit_test(test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
