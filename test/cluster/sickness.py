@@ -393,6 +393,18 @@ def _():
     c.settled("t")
 
 
+@scenario("a leader hands over when a hung sync blocks rolls under a lazy flush policy", long=True)
+def _():
+    c = Cluster(replica_lag_time_max_ms=NEVER_MS)
+    sick = c[3]
+    c.create("t", led_by(c, sick), flush_messages=1000000, segment_bytes=1024)
+    c.write("t", ["first" * 120])
+    c.write("t", ["second" * 120])
+    with ailing(sick, SYNCS, HANG, sick.segments("t")):
+        until(lambda: send(sick, "t") or c.partitions("t")[0].leader != sick.id, "it stays")
+    c.settled("t")
+
+
 def time_index(node):
     """Only closing the log writes and syncs it."""
     return f"{node.data}/t-0/{0:020}.timeindex"

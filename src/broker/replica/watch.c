@@ -19,6 +19,7 @@
 #include "base/order.h"
 #include "broker/connection/conn.h"
 #include "broker/health/troubles.h"
+#include "broker/partition/appends.h"
 #include "meta/apache.h"
 #include "meta/levels.h"
 #include "part/pace.h"
@@ -29,8 +30,8 @@ enum {
     /* No other replica shows how long these may take. */
     OPEN_MAX_MS = RW_PACE_LIMIT_MS + 500,
     READ_MAX_MS = RW_PACE_LIMIT_MS + 1000,
-    AGREE_MAX_MS = 10000, /* after a crash, those of all logs come at once */
-    FENCING_MS = 1000,    /* from the end of a session until this image shows it */
+    BLOCKED_MAX_MS = 10000, /* after a crash, the syncs of all logs come at once */
+    FENCING_MS = 1000,      /* from the end of a session until this image shows it */
     /* So long a finding lasts. A node stays back until its new leaders have measured it. */
     BRIEF_US = 1000000,
     SUSPECT_US = 2000000,
@@ -74,7 +75,9 @@ static bool look_at_sync(struct rw_replica *r)
     if (f->sync_ms < RW_PACE_LIMIT_MS)
         return waits;
     find_for(p->shard, &vitals->overdue_until_us, BRIEF_US);
-    if (p->part.must_agree && p->part.role == RW_PART_LEADER && f->sync_ms >= AGREE_MAX_MS)
+    /* No record is appended meanwhile, so no follower gets ahead to show that this one is slow. */
+    const bool blocks_appends = p->part.must_agree || rw_partition_awaits_flush(p);
+    if (blocks_appends && p->part.role == RW_PART_LEADER && f->sync_ms >= BLOCKED_MAX_MS)
         rw_fitness_ail(r, RW_AILMENT_STUCK);
     if (f->was_in_sync && !f->is_in_sync)
         find_for(p->shard, &vitals->slow_until_us, BRIEF_US);
