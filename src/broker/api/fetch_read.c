@@ -202,7 +202,8 @@ static int find_range(const struct rw_fetch *f, const struct rw_fetch_item *item
     const int64_t undecided = f->committed ? rw_log_first_undecided(log, item->offset) : INT64_MAX;
     const int64_t below = undecided < item->readable ? undecided : item->readable;
     const int rc = rw_log_read_records(log, item->offset, below, max, min_one, ret_range);
-    return !rc && !ret_range->n && below < item->readable ? RW_E_CORRUPT : rc;
+    const bool has_reached_it = !rc && !ret_range->n && (min_one || item->offset == below);
+    return has_reached_it && below < item->readable ? RW_E_CORRUPT : rc;
 }
 
 int64_t rw_fetch_measure(struct rw_shard *owner, const struct rw_fetch *f,
