@@ -205,9 +205,9 @@ int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *sna
     const int64_t at =
         rw_max(log->segments[rw_log_segment_at(log, offset)]->base, atomic_load(&log->start));
     bool has_file;
-    int rc = log->awaits_producers ? RW_E_AGAIN : RW_OK;
+    int rc = RW_OK;
     /* A replica that gets no snapshot reads the producers from the bucket. */
-    if (!rc && rw_log_knows_producers_at(log, at))
+    if (!log->awaits_producers && rw_log_knows_producers_at(log, at))
         rc = encode_producers_at(log, at, snapshot, &has_file);
     if (!rc)
         *ret_offset = at;

@@ -46,8 +46,8 @@ RW_MUST int rw_log_store_deleted_below(struct rw_log *log, int64_t offset);
 void rw_log_sync_first_snapshot(struct rw_log *log);
 
 /* [W] Where a new replica can begin: at the segment that has `offset`, or the log start. A snapshot
- * of the producers there is added to `snapshot`, unless it would lack a corrupt batch.
- * RW_E_NOMEM; RW_E_AGAIN: it awaits producers. */
+ * of the producers there is added to `snapshot`, unless it would lack a corrupt batch or producers
+ * that the log awaits. RW_E_NOMEM. */
 RW_MUST int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
                                   int64_t *ret_offset);
 /* [W] rw_log_reset(), with these producers. The snapshot may be empty. */

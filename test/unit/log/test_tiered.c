@@ -162,6 +162,24 @@ static void an_emptied_log_claims_no_outdated_epoch_after_a_crash(void **state)
     log_test_deinit(&t);
 }
 
+/* On a full disk it cannot read them, and it resigns only when enough replicas are in sync. */
+static void a_log_that_awaits_producers_lets_a_replica_begin_without_a_snapshot(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_append_info info;
+    struct rw_buf snapshot = {0};
+    int64_t offset = -1;
+    log_test_open_sim(&t, 1);
+    assert_int_equal(log_test_produce(&t, 7, 0, 0, 2, &info), RW_OK);
+    assert_int_equal(rw_log_roll(t.log), RW_OK);
+    rw_log_await_producers(t.log, true);
+    assert_int_equal(rw_log_find_beginning(t.log, 2, &snapshot, &offset), RW_OK);
+    assert_int_equal(offset, 2);
+    assert_int_equal(snapshot.n, 0);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +188,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_keeps_the_batches_while_they_may_be_repeated),
         cmocka_unit_test(a_crash_in_a_drop_finds_the_snapshot_of_the_drop_before),
         cmocka_unit_test(an_emptied_log_claims_no_outdated_epoch_after_a_crash),
+        cmocka_unit_test(a_log_that_awaits_producers_lets_a_replica_begin_without_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
