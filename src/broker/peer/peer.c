@@ -1,7 +1,8 @@
 /*
  * See peer.h. A call's deadline destroys no progress: a connection that is still being made goes on
- * for the next call, and an answer that is arriving is waited for. A connection ends when the other
- * machine acknowledges nothing for DEAD_AFTER_US, whatever its calls allow.
+ * for the next call, and an answer that is arriving is waited for, also by the calls behind it. A
+ * connection ends when the other machine acknowledges nothing for DEAD_AFTER_US, whatever its calls
+ * allow.
  *
  * Requests are held back while a login is due: on a new connection, and when a session is near its
  * end. The login begins when those that were not held back have been answered.
@@ -198,7 +199,7 @@ static void deadline_passed(struct rw_timer *t)
     struct rw_peer *p = c->peer;
     const int64_t still_us = rw_shard_now_us(p->shard) - p->progress_us,
                   gap_us = rw_min(c->base.timeout_us, PROGRESS_US);
-    if (p->body && p->calls.next == &c->link && !c->is_independent && still_us < gap_us)
+    if (p->body && !c->is_independent && still_us < gap_us)
         rw_timer_start_in(p->shard->loop, t, gap_us - still_us);
     else if (c->is_independent && count_awaited(p) > 1 && leave_stand_in(p, c))
         fail_call(p, c, RW_E_TIMEOUT);

@@ -20,7 +20,7 @@
 
 enum { CALLS = 3, LARGE = 6 << 20, PATIENCE_US = 60000000 };
 
-enum script { ECHO, HANG_UP_AFTER_ONE, SAY_NOTHING, SPEAK_HTTP, ECHO_WHEN_TOLD };
+enum script { ECHO, HANG_UP_AFTER_ONE, SAY_NOTHING, SPEAK_HTTP, ECHO_WHEN_TOLD, ECHO_SLOWLY };
 
 static struct {
     enum script script;
@@ -68,7 +68,12 @@ static void echo(int fd, const struct rw_buf *frame)
     rw_sasl_authenticate_response_write(&w, 2, &out);
     rw_store_be32(w.buf.p, (uint32_t)w.buf.n - 4);
     send(fd, w.buf.p, 3, MSG_NOSIGNAL); /* a size in two pieces */
-    send(fd, w.buf.p + 3, w.buf.n - 4, MSG_NOSIGNAL);
+    size_t sent = 3;
+    for (; t.script == ECHO_SLOWLY && sent < in.auth_bytes.n; sent += 10) {
+        send(fd, w.buf.p + sent, 10, MSG_NOSIGNAL);
+        usleep(100000);
+    }
+    send(fd, w.buf.p + sent, w.buf.n - sent - 1, MSG_NOSIGNAL);
     if (t.script == ECHO_WHEN_TOLD)
         sem_wait(&t.told);
     send(fd, w.buf.p + w.buf.n - 1, 1, MSG_NOSIGNAL);
@@ -460,6 +465,17 @@ static void test_a_silent_address_does_not_hide_the_next(void **state)
     assert_echoed(0, 1);
 }
 
+static void test_a_call_waits_behind_a_response_that_is_still_arriving(void **state)
+{
+    (void)state;
+    begin(ECHO_SLOWLY, "127.0.0.1");
+    call(0, 250, PATIENCE_US);
+    call(1, 1, 2000000);
+    run_until_ended(2);
+    assert_echoed(0, 250);
+    assert_echoed(1, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -476,6 +492,7 @@ int main(void)
         cmocka_unit_test_teardown(test_the_last_addresses_serve_while_the_resolver_fails, end),
         cmocka_unit_test_teardown(test_they_serve_until_a_slow_resolver_denies_them, end),
         cmocka_unit_test_teardown(test_a_silent_address_does_not_hide_the_next, end),
+        cmocka_unit_test_teardown(test_a_call_waits_behind_a_response_that_is_still_arriving, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
