@@ -26,6 +26,8 @@ static bool is_alone(const struct rw_part *p)
 
 int64_t rw_part_mark(const struct rw_part *p, enum rw_mark mark)
 {
+    if (mark == RW_MARK_DURABLE && !p->durable_policy && p->durable < p->gaps_below)
+        return rw_max(p->durable, p->gaps_from);
     if (mark == RW_MARK_DURABLE)
         return p->durable_policy ? p->durable : p->end;
     if (mark == RW_MARK_COMMITTED)
@@ -126,6 +128,8 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
     p->local_start = rw_max(e->start, e->local_start);
     p->end = p->epoch_start = e->end;
     p->durable = e->durable;
+    p->gaps_from = rw_min(p->gaps_from, p->end);
+    p->gaps_below = p->gaps_from < p->end ? rw_min(p->gaps_below, p->end) : 0;
     p->agree_from = e->agree_from;
     p->first_unstable = e->first_unstable;
     p->high_watermark = rw_max(rw_min(high_watermark, p->end), p->local_start);
@@ -251,6 +255,10 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
     case RW_PART_APPENDED:
         take_append(p, e);
         break;
+    case RW_PART_GAPS_COPIED:
+        p->gaps_from = p->durable < p->gaps_below ? p->gaps_from : p->end;
+        p->gaps_below = e->end;
+        break;
     case RW_PART_FLUSHED:
         p->durable = rw_max(p->durable, rw_min(e->durable, p->end));
         break;
@@ -373,7 +381,7 @@ void rw_part_step(struct rw_part *p, const struct rw_part_event *event, struct r
                               .failed = p->offline && !before.offline,
                               .returned = before.offline && !p->offline,
                               .flush_wanted =
-                                  !p->offline && p->durable_policy && p->durable < p->end};
+                                  !p->offline && rw_part_mark(p, RW_MARK_DURABLE) < p->end};
     for (int m = 0; m < RW_MARKS; m++)
         out.mark_moved[m] = rw_part_mark(p, (enum rw_mark)m) != marks[m];
     out.readable_moved = out.role_changed || out.returned || p->recovered != before.recovered ||

@@ -66,6 +66,9 @@ struct rw_part {
     int32_t told_epoch;  /* the last whose leader has found that its log continues this one */
     int64_t had;         /* above end: the stored high watermark of a log that was found shorter */
     int64_t start, local_start, end, durable;
+    /* Copied batches with offset gaps. Recovery removes them unless a flush has recorded the gaps
+     * in the manifest, so they wait for one under any flush policy. */
+    int64_t gaps_from, gaps_below;
     int64_t high_watermark;
     int64_t epoch_start;    /* leader: where the log ended when its epoch began */
     int64_t acknowledged;   /* leader: producers were told that the records below are stored */
@@ -94,7 +97,8 @@ enum rw_part_event_kind {
     RW_PART_HOLE_FOUND,
     RW_PART_FAILED,
     /* A follower's. */
-    RW_PART_TOLD, /* high_watermark, everywhere: by a leader whose log continues this one */
+    RW_PART_TOLD,        /* high_watermark, everywhere: by a leader whose log continues this one */
+    RW_PART_GAPS_COPIED, /* end: of the RW_PART_APPENDED that follows */
     /* A leader's. */
     RW_PART_FETCHED,     /* follower, broker_epoch, copy_number, start, end */
     RW_PART_LAG_CHECKED, /* lag_max_ms */

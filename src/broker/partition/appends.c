@@ -206,6 +206,9 @@ int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, struct
     rw_journal_note_append(p, n);
     if (kinds.has_gaps) /* the journal can only continue a log */
         keep_out_of_journal(p);
+    if (kinds.has_gaps && rc == RW_OK)
+        rw_partition_step(
+            p, (struct rw_part_event){.kind = RW_PART_GAPS_COPIED, .end = rw_log_end(p->log)});
     note_written(p, rc, kinds.has_markers);
     return rc;
 }

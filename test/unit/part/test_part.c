@@ -397,6 +397,31 @@ static void test_a_leader_is_drained_when_its_isr_has_what_it_acknowledged(void 
     assert_int_equal(p.high_watermark, 0); /* too few are in sync to commit */
 }
 
+static void copied_gaps_wait_for_a_flush_under_a_lazy_policy(void **state)
+{
+    (void)state;
+    const struct {
+        struct rw_part_event event;
+        int64_t reported;
+    } steps[] = {{{RW_PART_APPENDED, .end = 5}, 5},
+                 {{RW_PART_GAPS_COPIED, .end = 20}, 5},
+                 {{RW_PART_APPENDED, .end = 20}, 5},
+                 {{RW_PART_APPENDED, .end = 25}, 5},
+                 {{RW_PART_FLUSHED, .durable = 20}, 25},
+                 {{RW_PART_GAPS_COPIED, .end = 40}, 25},
+                 {{RW_PART_APPENDED, .end = 40}, 25},
+                 {{.kind = RW_PART_CUTTING}, 25},
+                 {{RW_PART_CUT, .end = 22, .durable = 20}, 22},
+                 {{RW_PART_APPENDED, .end = 30}, 30}};
+    struct rw_part follower = {.role = RW_PART_FOLLOWER, .recovered = true};
+    for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
+        struct rw_part_out result;
+        rw_part_step(&follower, &steps[i].event, &result);
+        assert_int_equal(rw_part_mark(&follower, RW_MARK_DURABLE), steps[i].reported);
+        assert_int_equal(result.flush_wanted, steps[i].reported < follower.end);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +446,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_agrees_when_this_epochs_leader_has_answered),
         cmocka_unit_test(test_a_single_replica_shows_a_transaction_only_with_its_marker),
         cmocka_unit_test(test_a_leader_is_drained_when_its_isr_has_what_it_acknowledged),
+        cmocka_unit_test(copied_gaps_wait_for_a_flush_under_a_lazy_policy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
