@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/partition/cleaner.h"
 #include "broker/partition/journal_file.h"
 #include "meta/decide.h"
 #include "sim/checks/cold.h"
@@ -514,18 +515,40 @@ void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s)
     n->volume.reads = RW_SIM_AS_PROCESS;
 }
 
+static void check_leader_now(struct rw_partition *p)
+{
+    struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
+    n->volume.reads = RW_SIM_AS_WRITTEN;
+    if (p->part.role == RW_PART_LEADER)
+        check_replica(n, p);
+    n->volume.reads = RW_SIM_AS_PROCESS;
+}
+
+static bool is_checked_each_turn(const struct rw_partition *p)
+{
+    return rw_sim_node(rw_sim_running()->host)->shards[p->shard->index] != NULL;
+}
+
 /* The linker puts this in between: a leader may commit in the turn that takes its replica away. */
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's names */
 __typeof__(rw_partition_remove) __real_rw_partition_remove, __wrap_rw_partition_remove;
 
 void __wrap_rw_partition_remove(struct rw_partition *p)
 {
-    struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
-    n->volume.reads = RW_SIM_AS_WRITTEN;
-    if (p->part.role == RW_PART_LEADER && n->shards[p->shard->index])
-        check_replica(n, p);
-    n->volume.reads = RW_SIM_AS_PROCESS;
+    if (is_checked_each_turn(p))
+        check_leader_now(p);
     __real_rw_partition_remove(p);
+}
+
+/* A stopping shard can still commit. The history must see those records before compaction does. */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's names */
+__typeof__(rw_cleaner_task_start) __real_rw_cleaner_task_start, __wrap_rw_cleaner_task_start;
+
+int __wrap_rw_cleaner_task_start(struct rw_partition *p)
+{
+    if (!is_checked_each_turn(p))
+        check_leader_now(p);
+    return __real_rw_cleaner_task_start(p);
 }
 
 /* And this: a leader may hear of a refusal before any image shows it. */
