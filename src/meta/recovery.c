@@ -94,9 +94,20 @@ static bool ends_later(const rw_log_report *a, const rw_log_report *b)
     return a->log_end != b->log_end ? a->log_end > b->log_end : deleted_below(a) < deleted_below(b);
 }
 
+/* A suspect epoch counts only if a sound log has the same one at that offset. */
+static bool confirms_last_epoch(const rw_log_report *a, const rw_log_report *b)
+{
+    int32_t epoch = -1;
+    for (int32_t i = 0; i < a->n_epoch_ends && a->epoch_ends[i].end_offset >= b->log_end; i++)
+        epoch = a->epoch_ends[i].epoch;
+    return is_sound(a) && b->log_state == RW_LOG_SHORT && b->n_epoch_ends <= 0 && epoch >= 0 &&
+           epoch == b->suspect_epoch;
+}
+
 static bool continues(const rw_log_report *a, const rw_log_report *b)
 {
-    return a->log_end > b->log_end && rw_logs_agree_below(a, b) == b->log_end;
+    return a->log_end > b->log_end &&
+           (rw_logs_agree_below(a, b) == b->log_end || confirms_last_epoch(a, b));
 }
 
 /* Records that one of the two has deleted, or has no epoch for, prove nothing. */

@@ -28,6 +28,8 @@ enum { RW_REPORT_EVERY_US = 1000000 };
  * epoch_ends names the epochs of the records from the high watermark on, and that of the record
  * before it, the latest first. A high watermark above log_end says that records are missing.
  * agreed_epoch is the one that it has stored (part/part.h); 0: none; -1: its release stores none.
+ * A short log with a hole omits epoch_ends, because a corrupt epoch could win the election. It puts
+ * the epoch of its last record into suspect_epoch, which is -1 otherwise.
  */
 typedef struct rw_assign_replicas_to_dirs_request_partition rw_log_report;
 

@@ -188,8 +188,10 @@ static enum rw_log_report_state state_of(const struct rw_partition *p)
 static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_report *row)
 {
     struct rw_partition *p = r->partition;
-    *row = (rw_log_report){
-        .partition_index = p->index, .leader_epoch = p->part.leader_epoch, .agreed_epoch = -1};
+    *row = (rw_log_report){.partition_index = p->index,
+                           .leader_epoch = p->part.leader_epoch,
+                           .agreed_epoch = -1,
+                           .suspect_epoch = -1};
     const bool is_stuck = r->fitness.ailment == RW_AILMENT_STUCK && (!p->log || p->files.to_cut);
     const bool has_failed = p->part.offline || (is_unfit(p) && is_stuck);
     if (has_failed || rw_partition_is_recovering(p)) {
@@ -211,13 +213,14 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
         r->unfit_choice = p->part.leader_epoch + 1;
     row->high_watermark = p->part.had > p->part.end ? p->part.had : p->part.high_watermark;
-    /* This state does not tell the controller that the log is unfit, so a corrupt epoch would win.
-     */
-    if (row->log_state == RW_LOG_SHORT && p->part.has_hole && p->part.role == RW_PART_NONE)
-        return true;
     row->epoch_ends =
         rw_arena_array(arena, (size_t)list_epochs(p, NULL) + 1, sizeof(*row->epoch_ends));
     row->n_epoch_ends = row->epoch_ends ? list_epochs(p, row->epoch_ends) : 0;
+    if (row->n_epoch_ends > 0 && row->log_state == RW_LOG_SHORT && p->part.has_hole &&
+        p->part.role == RW_PART_NONE) {
+        row->suspect_epoch = row->epoch_ends[0].epoch;
+        row->n_epoch_ends = 0;
+    }
     return row->epoch_ends != NULL;
 }
 

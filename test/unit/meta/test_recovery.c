@@ -794,6 +794,29 @@ static void an_election_that_passes_over_a_longer_unfit_log_is_in_doubt(void **t
     assert_int_equal(topic(c)->partitions[0].unheard_epoch, topic(c)->partitions[0].leader_epoch);
 }
 
+static void an_intact_replica_that_confirms_a_suspect_epoch_leads(void **test_state)
+{
+    struct cluster *c = *test_state;
+    rw_log_report suspect = {.log_state = RW_LOG_SHORT, .log_end = 3, .high_watermark = 2};
+    const int32_t unconfirmed[] = {-1, 0, 2, 9};
+    all_crash(c);
+    (void)report(c, 1, "0012", 1);
+    send_report(c, 2,
+                (rw_log_report){.log_state = RW_LOG_SHORT,
+                                .log_start = 1,
+                                .log_end = 1,
+                                .high_watermark = 4,
+                                .suspect_epoch = -1});
+    for (size_t i = 0; i < RW_COUNT(unconfirmed); i++) {
+        suspect.suspect_epoch = unconfirmed[i];
+        send_report(c, 3, suspect);
+        assert_int_equal(topic(c)->partitions[0].leader, -1);
+    }
+    suspect.suspect_epoch = 1;
+    send_report(c, 3, suspect);
+    assert_int_equal(topic(c)->partitions[0].leader, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -846,6 +869,7 @@ int main(void)
         CASE(an_unfit_replica_that_continues_two_short_candidates_wins),
         CASE(an_unfit_replica_loses_if_a_sound_candidate_confirms_the_short_one),
         CASE(an_election_that_passes_over_a_longer_unfit_log_is_in_doubt),
+        CASE(an_intact_replica_that_confirms_a_suspect_epoch_leads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
