@@ -472,6 +472,7 @@ const struct rw_service rw_service = {
     .listen = service_listen,
     .unlisten = rw_syslog_close,
     .end_calls = rw_rpc_stop,
+    .cancel_forwarded = rw_routes_cancel,
     .handlers = rw_handlers,
     .broker_handlers = rw_broker_handlers,
     .controller_handlers = rw_controller_handlers,

@@ -59,6 +59,9 @@ struct rw_service {
     /* Beside unlisten(): ends the calls of its own, which may outlive their connections. May be
      * NULL. */
     void (*end_calls)(struct rw_shard *front, void (*ended)(void *arg), void *arg);
+    /* On a shard whose requests outlast the grace period of a stop: ends their waits for other
+     * brokers. May be NULL. */
+    void (*cancel_forwarded)(struct rw_shard *s);
     /* On each shard's thread, when connections are gone (all requests were canceled or done):
      * flush, close logs, end jobs and timers; then call stopped(s), at once or later, from this
      * shard. The shard's pieces are freed by then. Also called when start() was not, or failed. */

@@ -5,7 +5,6 @@
 #include "broker/api/to_coordinator.h"
 
 #include "broker/authorization/rights.h"
-#include "broker/connection/conn.h"
 #include "broker/route/route.h"
 #include "meta/apache.h"
 #include "share/state.h"
@@ -20,8 +19,7 @@ enum step { FIND_GROUP, CHECK_ID, DECIDE };
 struct item {
     struct rw_cell_ask cell;
     struct asking *all;
-    int shard;                          /* n_shards: another broker has the cell */
-    struct rw_route_request *forwarded; /* while that broker's response is awaited */
+    int shard; /* n_shards: another broker has the cell */
 };
 
 struct asking {
@@ -201,7 +199,6 @@ static void finish_asking(struct asking *all)
             return;
         }
     }
-    all->req->cancel = all->req->hurry; /* then() may replace the state that a cancellation uses */
     (all->how->then ? all->how->then : rw_request_done)(all->req);
 }
 
@@ -234,24 +231,11 @@ void rw_api_merge_whole(struct rw_ask *a, const void *answer)
 static void passed_on_returned(struct rw_node_request *ask)
 {
     struct item *item = RW_CONTAINER(ask, struct passed_on, ask.base)->item;
-    item->forwarded = NULL;
     if (ask->code)
         item->cell.ask.error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
     else
         item->all->how->merge(&item->cell.ask, ask->response);
     item_returned(&item->cell);
-}
-
-/* A shutdown waits for this request, and the other broker may be dead. At other times the request
- * still takes effect, since a client may leave its group without waiting for the response. */
-static void cancel_forwarded(struct rw_request *req)
-{
-    struct asking *all = req->state;
-    if (all->how->parks)
-        cancel_asks(req);
-    for (int32_t i = 0; i < all->n && req->shard->conns->stopping; i++)
-        if (all->items[i].forwarded)
-            rw_route_cancel(all->items[i].forwarded);
 }
 
 /* False: nothing is under way. */
@@ -273,8 +257,6 @@ static bool pass_on(struct item *item)
                 .broker = rw_cell_leader(req->shard, item->cell.kind, item->cell.index).broker,
                 .lane = RW_LANE_ALONE},
         .item = item};
-    item->forwarded = &p->ask;
-    req->cancel = cancel_forwarded;
     rw_route_ask(req->shard, &p->ask);
     return true;
 }

@@ -355,6 +355,8 @@ static void sweep(struct rw_timer *t)
                 rw_kv_str("peer", c->peer.text), rw_kv_str("client_id", c->client_id));
         rw_conn_abort(c, NULL);
     }
+    if (conns->stopped && now >= conns->stop_at_us && s->broker->service->cancel_forwarded)
+        s->broker->service->cancel_forwarded(s);
 }
 
 /* ---- all of a shard ---- */

@@ -226,6 +226,14 @@ void rw_routes_release(struct rw_shard *s, struct rw_routes *routes)
     rw_free(routes);
 }
 
+void rw_routes_cancel(struct rw_shard *s)
+{
+    if (!s->routes)
+        return;
+    RW_LIST_EACH_SAFE (it, next, &s->routes->connections)
+        close_connection(connection_of(it), RW_E_CANCELED);
+}
+
 void rw_routes_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 {
     struct rw_routes *routes = s->routes;
@@ -233,8 +241,7 @@ void rw_routes_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
         stopped(s);
         return;
     }
-    RW_LIST_EACH_SAFE (it, next, &s->routes->connections)
-        close_connection(connection_of(it), RW_E_CANCELED);
+    rw_routes_cancel(s);
     rw_buf_deinit(&s->routes->spare_producers);
     rw_routes_forget_masks(s->routes);
     s->routes = NULL;

@@ -72,6 +72,8 @@ int16_t rw_route_error(int code);
 
 RW_MUST int rw_routes_start(struct rw_shard *s);
 void rw_routes_metadata_changed(struct rw_shard *s);
+/* Cancels the requests in all lanes. New ones can still be sent. */
+void rw_routes_cancel(struct rw_shard *s);
 /* Cancels all requests, and those that follow. Also when the start was not made.
  * stopped() is called, at once or later, when the requests to this broker have ended too. */
 void rw_routes_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s));
