@@ -260,13 +260,12 @@ int64_t rw_log_deleted_below(const struct rw_log *log)
 int rw_log_store_deleted_below(struct rw_log *log, int64_t offset)
 {
     rw_log_lock(log);
-    const bool rises = offset > log->manifest.deleted_below;
-    if (rises) {
+    if (offset > log->manifest.deleted_below) {
         log->manifest.deleted_below = offset;
         log->manifest_file.is_dirty = true;
     }
     rw_log_unlock(log);
-    return rises ? rw_log_store_damage(log) : RW_OK;
+    return offset > 0 ? rw_log_store_damage(log) : RW_OK; /* an earlier attempt may have failed */
 }
 
 /* How many of the first segments lie wholly below the log start. Never the active one. */
