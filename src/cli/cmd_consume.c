@@ -95,19 +95,19 @@ static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p,
     return rc;
 }
 
-/* work: room for 4 * n offsets. */
+/* work: room for 5 * n offsets. */
 static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_t *p, int n,
                              int64_t *work)
 {
     int64_t *starts = work, *ends = work + n, *from = work + 2 * n, *to = work + 3 * n;
+    int64_t *high_watermarks = work + 4 * n;
     int rc = list(c, t, p, n, RW_OFFSET_EARLIEST, starts);
+    /* Before the ends, or records appended in between would look like an open transaction. */
+    if (rc == RW_OK && c->committed)
+        rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, high_watermarks,
+                             &c->client.err);
     if (rc == RW_OK)
         rc = list(c, t, p, n, RW_OFFSET_LATEST, ends);
-    if (rc == RW_OK && c->committed)
-        rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, to,
-                             &c->client.err);
-    for (int i = 0; i < n && rc == RW_OK && c->committed; i++)
-        c->is_held_back |= to[i] > ends[i];
     if (rc == RW_OK)
         rc = resolve(c, c->range.from, t, p, n, starts, ends, from);
     if (rc == RW_OK && c->member)
@@ -121,6 +121,7 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
             return rw_client_no_memory(&c->client.err);
         c->ends = grown;
         c->has_records |= ends[i] > starts[i];
+        c->is_held_back |= c->committed && high_watermarks[i] > ends[i] && to[i] >= ends[i];
         /* A range goes no further than what is there: not every partition will ever have its last
          * offset. */
         if ((c->exit_at_end || c->range.to.kind != RW_POINT_NONE) && to[i] > ends[i])
@@ -147,7 +148,7 @@ static int assign_topic(struct consume *c, const char *name, const struct rw_pos
         return rc;
     int n = own ? n_own : c->partitions.n ? c->partitions.n : t->n_partitions;
     int32_t *p = rw_alloc_array((size_t)n + 1, sizeof(*p));
-    int64_t *work = rw_alloc_array((size_t)n * 4 + 1, sizeof(*work));
+    int64_t *work = rw_alloc_array((size_t)n * 5 + 1, sizeof(*work));
     for (int i = 0; p && i < n; i++)
         p[i] = own ? own[i].partition : c->partitions.n ? c->partitions.v[i] : i;
     rc = p && work ? assign_partitions(c, t, p, n, work) : rw_client_no_memory(&c->client.err);
@@ -333,6 +334,13 @@ static bool below_limit(const struct consume *c)
     return (c->limit < 0 || c->records < c->limit) && !is_idle(c);
 }
 
+static void note_open_transaction(const struct consume *c)
+{
+    if (c->n_open == 0 && below_limit(c))
+        rw_cli_note(c->cli, "an open transaction is blocking further records; if rollway txn list "
+                            "does not show it, run rollway cluster health");
+}
+
 /* Returns an exit code. */
 static int read_alone(struct consume *c, const struct rw_name_list *topics)
 {
@@ -347,9 +355,8 @@ static int read_alone(struct consume *c, const struct rw_name_list *topics)
         rc = consume_next(c);
     rw_progress_end(&c->progress);
     rw_cli_flush(c->cli);
-    if (rc == RW_OK && c->records == 0 && c->is_held_back && c->limit != 0)
-        rw_cli_note(c->cli,
-                    "an open transaction is blocking further records; rollway txn list shows it");
+    if (rc == RW_OK && c->is_held_back)
+        note_open_transaction(c);
     else if (rc == RW_OK && c->records == 0 && c->has_records && c->limit != 0)
         rw_cli_note(c->cli, "no records found");
     else if (rc == RW_OK && c->records == 0 && !c->has_records)
@@ -447,6 +454,8 @@ static int read_in_group(struct consume *c, const struct rw_name_list *topics)
         rc = RW_E_IO;
     if (rc != RW_OK)
         exit_code = rw_cli_client_fail(&c->client, rc);
+    else if (c->is_held_back)
+        note_open_transaction(c);
     rc = rw_cli_member_finish(&member, &c->client.err);
     if (rc != RW_OK)
         exit_code = rw_cli_client_fail(&c->client, rc);

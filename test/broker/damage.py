@@ -17,7 +17,7 @@ from kit.kwire import batch
 from kit.logs import Web
 from kit.schemas import record, register
 from kit.secured import Secured
-from kit.txn_requests import Producer, fetch_committed, read_committed, visible
+from kit.txn_requests import Producer, corrupt_marker_after, fetch_committed, read_committed, visible
 
 OFFSETS = "__consumer_offsets"
 WRITTEN = [f"value-{i}-".ljust(3000, ".") for i in range(12)]
@@ -393,16 +393,6 @@ def _():
     same([b"committed"], [value for _, value in visible(row) if value])
 
 
-def corrupt_marker_after(b, value):
-    b.stop()
-    with open(b.segments("t")[0], "r+b") as f:
-        f.seek(f.read().index(value) + len(value) + 70)  # in the record of the marker
-        f.write(b"\xff")
-    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
-        os.remove(snapshot)
-    b.start()
-
-
 @scenario("a transaction with a corrupt marker does not take the outcome of the next one")
 def _():
     b = Broker()
@@ -430,6 +420,10 @@ def _():
     corrupt_marker_after(b, b"last")
     is_named(b, "6-6")
     same(["CORRUPT_MESSAGE"], errors(fetch_committed(b, "t", offset=5)))
+    for more, is_cut_short in ((), True), (("-g", "g"), True), (("-n", 1), False):
+        done = b.try_rollway("consume", "t", "-o", "start", "-e", "--read-committed", *more)
+        assert done.stdout.startswith("plain\n"), done
+        same(is_cut_short, "open transaction" in done.stderr, done.stderr)
 
 
 main()

@@ -18,7 +18,7 @@ from kit.group_requests import enter, join
 from kit.logs import Web
 from kit.permits import AUTHORIZER, add_acls, remove_acl
 from kit.relay import Relay
-from kit.txn_requests import Producer
+from kit.txn_requests import Producer, corrupt_marker_after
 
 ACCEPT, RELEASE, REJECT, RENEW = 1, 2, 3, 4
 
@@ -392,6 +392,24 @@ def _():
     same([], one.fetch(wait=100))
     p.end(True)
     same([(2, 2, 1)], one.fetch())
+
+
+@scenario("a queue and a search do not guess the outcome of a transaction with a corrupt marker")
+def _():
+    b = Queue("share.isolation.level=read_committed", records=1)
+    p = Producer(b, "p")
+    same("NONE", p.init())
+    for value in b"undecided", b"later":
+        p.write("t", 0, value)
+        same("NONE", p.end(True))
+    until(lambda: b.end("t") == 5, "no marker")
+    corrupt_marker_after(b, b"undecided")
+    one = Member(b)
+    same([(0, 0, 1)], one.fetch())
+    b.says("damaged batch stops a queue.*offset=1")
+    done = b.try_rollway("search", "-t", "t", "*")
+    assert "later" in done.stdout and "undecided" not in done.stdout, done
+    assert "corrupt" in done.stderr, done
 
 
 @scenario("read_committed also holds for records that were scanned before it was set")

@@ -3,6 +3,8 @@
 `c` is whatever has ask(api, version, **fields). Errors are returned by name.
 """
 
+import glob
+import os
 import struct
 import time
 from collections.abc import Callable, Iterator
@@ -175,3 +177,14 @@ def read_committed(
         batches = list(visible(got))
         values += [value for _, value in batches if value is not None]
         offset = batches[-1][0] + 1
+
+
+def corrupt_marker_after(b: Any, value: bytes) -> None:
+    """Restarts the broker, which then has to replay the topic t without that marker."""
+    b.stop()
+    with open(b.segments("t")[0], "r+b") as f:
+        f.seek(f.read().index(value) + len(value) + 70)  # in the record of the marker
+        f.write(b"\xff")
+    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
+        os.remove(snapshot)
+    b.start()

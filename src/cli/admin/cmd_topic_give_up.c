@@ -57,13 +57,14 @@ static int give_up(struct rw_cli *cli, struct rw_cli_client *client, struct rw_a
     struct order o = {.cli = cli, .topic = rw_cli_operand(cli, 0)};
     const int64_t partition = rw_cli_int(cli, "partition", -1);
     const char *offsets = rw_cli_string(cli, "offsets", "");
-    char question[400];
+    char question[500];
     if (partition < 0 || partition > INT32_MAX || !parse_range(offsets, &o))
         return rw_cli_usage(cli, "specify the corrupt range as `rollway cluster health` reports "
                                  "it, such as --partition 0 --offsets 47-50");
     o.partition = (int32_t)partition;
     (void)snprintf(question, sizeof(question),
-                   "permanently discard the corrupt records of %.250s-%d at offsets %.50s?",
+                   "permanently discard the corrupt records of %.250s-%d at offsets %.50s, "
+                   "even if that changes the outcome of a transaction whose marker is among them?",
                    o.topic, o.partition, offsets);
     const int refused = rw_cli_confirm(cli, question);
     if (refused)
