@@ -274,13 +274,21 @@ static void check_new_leader(struct rw_sim_history *h, int node, const struct rw
                 h->name, p->leader_epoch, p->start, p->end, p->high_watermark);
 }
 
+/* A leader may propose a follower and yield in the same turn. */
+static void note_proposals(struct rw_sim_history *h, const struct rw_part *p)
+{
+    for (int32_t i = 0; i < p->isr.n_followers; i++) {
+        const struct rw_part_follower *f = &p->isr.followers[i];
+        if (f->proposed && f->proposed_epoch > h->replicas[f->id].proposed_epoch)
+            h->replicas[f->id].proposed_epoch = f->proposed_epoch;
+        if (f->proposed && p->isr.partition_epoch < RW_SIM_EPOCHS)
+            h->proposed[p->isr.partition_epoch] |= (uint8_t)(1u << f->id);
+    }
+}
+
 static void check_follower(struct rw_sim_history *h, const struct rw_part *p,
                            const struct rw_part_follower *f)
 {
-    if (f->proposed && f->proposed_epoch > h->replicas[f->id].proposed_epoch)
-        h->replicas[f->id].proposed_epoch = f->proposed_epoch;
-    if (f->proposed && p->isr.partition_epoch < RW_SIM_EPOCHS)
-        h->proposed[p->isr.partition_epoch] |= (uint8_t)(1u << f->id);
     const int32_t state = p->isr.partition_epoch;
     RW_SIM_CHECK(
         f->in_sync || f->proposed || state >= RW_SIM_EPOCHS || !(h->proposed[state] >> f->id & 1) ||
@@ -475,6 +483,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         seen->led_epoch = part->leader_epoch;
         seen->compared = 0;
     }
+    if (part->role == RW_PART_LEADER && !rw_part_is_short(part))
+        note_proposals(h, part);
     if (part->role == RW_PART_LEADER && !rw_part_is_short(part) && !part->yields)
         check_leader(h, part); /* the others serve nobody */
     /* What it has found on such a disk may have holes until the audit. Who reads from it meanwhile
