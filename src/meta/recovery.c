@@ -62,6 +62,11 @@ static bool is_unfit(const rw_log_report *log)
     return log->log_state == RW_LOG_UNFIT;
 }
 
+static bool is_short(const rw_log_report *log)
+{
+    return log->log_state == RW_LOG_SHORT || log->was_short;
+}
+
 static int32_t latest_epoch(const rw_log_report *log)
 {
     return log->n_epoch_ends > 0 ? log->epoch_ends[0].epoch : -1;
@@ -100,7 +105,7 @@ static bool confirms_last_epoch(const rw_log_report *a, const rw_log_report *b)
     int32_t epoch = -1;
     for (int32_t i = 0; i < a->n_epoch_ends && a->epoch_ends[i].end_offset >= b->log_end; i++)
         epoch = a->epoch_ends[i].epoch;
-    return is_sound(a) && b->log_state == RW_LOG_SHORT && b->n_epoch_ends <= 0 && epoch >= 0 &&
+    return is_sound(a) && is_short(b) && b->n_epoch_ends <= 0 && epoch >= 0 &&
            epoch == b->suspect_epoch;
 }
 
@@ -166,7 +171,7 @@ static bool may_have_lost_committed(const struct rw_plan *p, const rw_log_report
             rw_logs_agree_below(log, other) == other->log_end)
             return false;
     }
-    return log->log_state == RW_LOG_SHORT;
+    return is_short(log);
 }
 
 static bool has_what_it_lost(const struct rw_plan *p, const rw_log_report *a,
@@ -262,7 +267,7 @@ static bool needs_unheard_candidate(const struct rw_plan *p)
         const rw_log_report *log = log_of(p, id);
         if (!rw_meta_is_candidate(p->was, id))
             continue;
-        if (log && log->log_state != RW_LOG_SHORT)
+        if (log && !is_short(log))
             return false;
         has_unheard |= is_unheard(p, id);
     }
@@ -299,7 +304,7 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
 bool rw_recovery_is_in_doubt(const struct rw_plan *p, int32_t chosen)
 {
     const rw_log_report *own = log_of(p, chosen);
-    const bool is_proven = knows_epochs(own) && own->log_state != RW_LOG_SHORT;
+    const bool is_proven = knows_epochs(own) && !is_short(own);
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const rw_log_report *other = log_of(p, p->replicas.id[i]);
         const bool has_more =

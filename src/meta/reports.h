@@ -30,6 +30,7 @@ enum { RW_REPORT_EVERY_US = 1000000 };
  * agreed_epoch is the one that it has stored (part/part.h); 0: none; -1: its release stores none.
  * A short log with a hole omits epoch_ends, because a corrupt epoch could win the election. It puts
  * the epoch of its last record into suspect_epoch, which is -1 otherwise.
+ * was_short says that the log may have lost synced records, which RW_LOG_UNFIT would hide.
  */
 typedef struct rw_assign_replicas_to_dirs_request_partition rw_log_report;
 

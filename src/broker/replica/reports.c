@@ -210,6 +210,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->cold_offsets = p->part.local_start - p->part.start;
     row->agreed_epoch = p->log && rw_log_agreed_epoch(p->log) > 0 ? rw_log_agreed_epoch(p->log) : 0;
     row->log_state = (int8_t)state_of(p);
+    row->was_short = p->part.was_short;
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
         r->unfit_choice = p->part.leader_epoch + 1;
     row->high_watermark = p->part.had > p->part.end ? p->part.had : p->part.high_watermark;

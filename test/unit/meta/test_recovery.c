@@ -817,6 +817,23 @@ static void an_intact_replica_that_confirms_a_suspect_epoch_leads(void **test_st
     assert_int_equal(topic(c)->partitions[0].leader, 1);
 }
 
+static void a_short_log_waits_for_a_silent_candidate_even_if_it_is_unfit_too(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct rw_assign_replicas_to_dirs_request_epoch_end last = {0, 2};
+    const rw_log_report corrupt = {.log_state = RW_LOG_UNFIT,
+                                   .was_short = true,
+                                   .log_end = 2,
+                                   .n_epoch_ends = 1,
+                                   .epoch_ends = &last};
+    all_crash(c);
+    send_report(c, 3, corrupt);
+    pass(10 * WAIT_S);
+    send_report(c, 3, corrupt);
+    assert_int_equal(report(c, 1, "0", 0), -1);
+    assert_int_equal(report(c, 2, "0000", 0), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -870,6 +887,7 @@ int main(void)
         CASE(an_unfit_replica_loses_if_a_sound_candidate_confirms_the_short_one),
         CASE(an_election_that_passes_over_a_longer_unfit_log_is_in_doubt),
         CASE(an_intact_replica_that_confirms_a_suspect_epoch_leads),
+        CASE(a_short_log_waits_for_a_silent_candidate_even_if_it_is_unfit_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
