@@ -40,6 +40,7 @@ struct rw_log_open_args {
      */
     int64_t synced;
     int64_t committed;       /* counts only if the log was synced before each acknowledgement */
+    int64_t journal_from;    /* the caller can append the batches from this offset on; 0: none */
     int64_t start_offset;    /* from log-start-offset-checkpoint; 0 when unknown */
     struct rw_uuid topic_id; /* zero: keep what partition.metadata says, or have none */
     const char *topic_name;  /* for diagnostics; may be NULL */

@@ -70,7 +70,7 @@ int64_t rw_log_expected_first(struct rw_log *log)
     return first;
 }
 
-static void report_missing(struct rw_log *log, struct rw_range range)
+void rw_log_report_missing(struct rw_log *log, struct rw_range range)
 {
     rw_diag(log->env->diag, RW_ERROR, "log", "a segment is missing, or has lost its end",
             rw_kv_str("dir", log->dir), rw_kv_int("from", range.from),
@@ -85,12 +85,12 @@ void rw_log_look_for_missing_segments(struct rw_log *log)
     struct rw_manifest *m = &log->manifest;
     const int64_t start = atomic_load(&log->start), first = log->segments[0]->base;
     if (rw_max(m->first, start) < first)
-        report_missing(log, (struct rw_range){rw_max(m->first, start), first});
+        rw_log_report_missing(log, (struct rw_range){rw_max(m->first, start), first});
     for (size_t i = 0; i + 1 < log->segments_n; i++) {
         const struct rw_range between = {log->segments[i]->found_end, log->segments[i + 1]->base};
         if (between.below > start && rw_log_lacks(log, between)) {
             log->segments[i]->times_trusted = true; /* its newest records are not there to tell */
-            report_missing(log, between);
+            rw_log_report_missing(log, between);
         } else {
             log->manifest_file.is_dirty |= rw_ranges_add(&m->gaps, between);
         }

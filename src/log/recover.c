@@ -291,6 +291,18 @@ static int begin_at(struct rw_log *log, int64_t offset, struct rw_range lost)
     return rc;
 }
 
+static int continue_at(struct rw_log *log, int64_t base)
+{
+    rw_log_active(log)->keep_tail = true;
+    atomic_store(&log->end, base);
+    /* The producers are not loaded yet, so the roll must not write a snapshot of them. */
+    const int64_t snapshot_at = log->snapshot_at;
+    log->snapshot_at = base;
+    const int rc = rw_log_roll_at(log, base);
+    log->snapshot_at = snapshot_at;
+    return rc;
+}
+
 /* The rest of the last segment is lost: goes on in a new one, at an offset that was never given. */
 static int go_on_behind_loss(struct rw_log *log, const struct rw_log_open_args *args)
 {
@@ -300,21 +312,24 @@ static int go_on_behind_loss(struct rw_log *log, const struct rw_log_open_args *
     const struct rw_range lost = {rw_max(end, args->start_offset), base};
     if (end < base && is_bare(log))
         return begin_at(log, base, lost);
-    const bool has_corrupt_tail = active->keep_tail;
-    active->keep_tail = true;
-    atomic_store(&log->end, base);
     /* Without a manifest, the next open would take the gap for a torn end. */
     int rc = log->manifest_file.is_kept ? RW_OK : rw_log_unmark_contiguous(log);
-    if (log->manifest_file.is_kept || (log->is_standalone && has_corrupt_tail))
+    if (log->manifest_file.is_kept || (log->is_standalone && active->keep_tail))
         rw_log_note_damage(log, (struct rw_range){end, rw_max(base, active->base + 1)});
-    /* The producers are not loaded yet, so the roll must not write a snapshot of them. */
-    const int64_t snapshot_at = log->snapshot_at;
-    log->snapshot_at = rw_max(base, active->base + 1);
-    if (!rc)
-        rc = rw_log_roll_at(log, log->snapshot_at);
-    log->snapshot_at = snapshot_at;
-    atomic_store(&log->end, rw_log_active(log)->base);
-    return rc;
+    return rc ? rc : continue_at(log, rw_max(base, active->base + 1));
+}
+
+/* A replica that has lost its end would have to drop the journal's later batches, which may be the
+ * last intact copy. So it records the gap as corruption. Among compacted offsets, the journal could
+ * bring back a value whose tombstone is gone. */
+static int bridge_gap_to_journal(struct rw_log *log, const struct rw_log_open_args *args)
+{
+    const struct rw_range gap = {atomic_load(&log->end), args->journal_from};
+    if (!log->is_replica || gap.below <= rw_max(gap.from, args->start_offset) ||
+        gap.below > rw_log_synced_mark(log, args) || gap.below < log->compacted.clean_offset)
+        return RW_OK;
+    rw_log_report_missing(log, gap);
+    return continue_at(log, gap.below);
 }
 
 static bool has_lost_end(const struct rw_log *log, const struct rw_log_open_args *args)
@@ -535,6 +550,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_finish_truncate_batch(log);
     if (!rc && !log->read_only && log->is_standalone)
         rc = rw_log_preserve_losses(log, args->synced, r->evidence.is_contiguous);
+    if (!rc && is_cache_true && log->epochs.n > 0) /* it knows the epochs of the gap */
+        rc = bridge_gap_to_journal(log, args);
     if (!rc)
         rc = set_positions(log, args);
     log->last_end = atomic_load(&log->end);

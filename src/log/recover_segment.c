@@ -17,7 +17,8 @@
  * cannot be a torn write.
  *
  * A replica's log is cut where its unreadable end begins, also below the synced mark: were it to
- * go on behind a gap, it would claim records that only the other replicas have.
+ * go on behind a gap, it would claim records that only the other replicas have. recover.c makes an
+ * exception if the journal continues after the gap.
  */
 #include "log/recover_segment.h"
 

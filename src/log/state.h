@@ -206,6 +206,8 @@ void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
 bool rw_log_lacks(struct rw_log *log, struct rw_range between);
 /* While opening: notes what is missing as damage, and the gaps that nothing forbids as gaps. */
 void rw_log_look_for_missing_segments(struct rw_log *log);
+/* While opening: logs these offsets as missing, and records them as corrupt. */
+void rw_log_report_missing(struct rw_log *log, struct rw_range range);
 
 /* read_check.c. Ends the range before a damaged batch, and corrects wrong epochs in the file.
  * RW_E_CORRUPT: nothing is left of it. `size` and `below` are the segment's. */

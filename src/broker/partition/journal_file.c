@@ -248,6 +248,13 @@ int64_t rw_journal_recovery_cover(const struct rw_journal_recovery *r, struct rw
     return rw_journal_entries_cover(&r->entries, topic_id, partition, high_watermark);
 }
 
+int64_t rw_journal_recovery_start(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
+                                  int32_t partition)
+{
+    const struct rw_journal_entry *first;
+    return rw_journal_entries_of(&r->entries, topic_id, partition, &first) > 0 ? first->offset : 0;
+}
+
 int rw_journal_file_collect(struct rw_journal_file *f, struct rw_uuid topic_id, int32_t partition)
 {
     struct rw_journal_entries all = {.env = f->env, .dir = f->dir};

@@ -61,6 +61,9 @@ bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid top
 /* rw_journal_entries_cover(). The caller must have a hold. */
 int64_t rw_journal_recovery_cover(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
                                   int32_t partition, int64_t high_watermark);
+/* The first offset that it has of this partition; 0 if it has none. The caller must have a hold. */
+int64_t rw_journal_recovery_start(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
+                                  int32_t partition);
 /* Appends the batches that the log has lost. Flush the log before releasing its hold. */
 RW_MUST int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                         int32_t partition);

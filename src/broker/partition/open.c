@@ -143,6 +143,9 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
         .topic_id = p->topic_id,
         .topic_name = p->topic,
     };
+    if (p->journal.needs_restore)
+        args.journal_from =
+            rw_journal_recovery_start(store->journal_recovery, p->topic_id, p->index);
     const struct rw_log_hints hints = {rw_log_dir_syncs(store->dir), is_in_epoch_zero};
     p->work.code = rw_partition_cold_read(p, &args.start_offset);
     if (p->work.code == RW_OK)

@@ -423,6 +423,30 @@ static void a_damaged_manifest_does_not_vouch_that_a_log_has_no_epochs(void **st
     log_test_deinit(&l.t);
 }
 
+static void a_replica_with_an_unreadable_end_can_take_later_batches_from_the_journal(void **state)
+{
+    (void)state;
+    const struct {
+        int64_t journal_from, end;
+    } cases[] = {
+        {0, END - RECORDS}, {END - RECORDS, END - RECORDS}, {END, END}, {END + 1, END - RECORDS}};
+    struct lone l;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        fill(&l, 1);
+        flip(&l, BATCHES - 1, 7);
+        const struct rw_log_open_args args = {
+            .is_replica = true, .committed = END, .journal_from = cases[i].journal_from};
+        for (int crash = 0; crash < 2; crash++) {
+            open_log(&l, args);
+            assert_int_equal(rw_log_end(l.t.log), cases[i].end);
+            if (cases[i].end == END)
+                assert_only_damage(&l, BATCHES - 1);
+            log_test_power_cut(&l.t, i);
+        }
+        log_test_deinit(&l.t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +467,7 @@ int main(void)
         cmocka_unit_test(a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fails),
         cmocka_unit_test(a_former_copy_is_kept_only_if_it_may_be_the_last_copy),
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
+        cmocka_unit_test(a_replica_with_an_unreadable_end_can_take_later_batches_from_the_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
