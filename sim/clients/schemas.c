@@ -28,13 +28,18 @@ static const char *call(struct rw_sim_client *c, const char *method, const char 
                         const char *body, int *ret_status)
 {
     struct rw_schema_registry_request request;
-    const int node = rw_sim_any_broker();
+    int node = rw_sim_any_broker();
     rw_schema_registry_request_init(&request);
     request.method = rw_str(method);
     request.target = rw_str(target);
     request.body = rw_slice(body, strlen(body));
     const struct rw_schema_registry_response *r =
         rw_sim_call(c, node, RW_API_SCHEMA_REGISTRY, 0, &request);
+    /* A step needs three responses in a row, which chance alone can deny beside a dead broker. */
+    if (!r && rw_sim_is_finishing() && node == rw_sim_plan.odd_node) {
+        node = 1 + node % rw_sim_plan.n_brokers;
+        r = rw_sim_call(c, node, RW_API_SCHEMA_REGISTRY, 0, &request);
+    }
     const char *text =
         r ? rw_arena_printf(&c->arena, "%.*s", (int)r->body.n, (const char *)r->body.p) : NULL;
     *ret_status = r ? r->status : 0;
