@@ -191,6 +191,8 @@ void rw_log_become_replica(struct rw_log *log);
  * flush stores this, and rw_log_agreed_epoch() then tells it; -1: none. */
 void rw_log_agree(struct rw_log *log, int32_t epoch);
 int32_t rw_log_agreed_epoch(const struct rw_log *log);
+/* If all records were deleted, the epoch of the last one. Otherwise, or if that is unknown, -1. */
+int32_t rw_log_emptied_epoch(struct rw_log *log);
 struct rw_uuid rw_log_topic_id(const struct rw_log *log);
 const char *rw_log_dir(const struct rw_log *log);
 /* [W] First offset of the earliest open transaction (bounds the last stable offset); -1: none. */

@@ -10,6 +10,7 @@ enum { SYNCED_ALWAYS = 1, MUST_BE_COPIED = 2, WAS_SHORT = 4 };
 enum { AT_VERSION = 4, AT_FLAGS = 5, AT_COUNTS = 6, AT_SEQUENCE = 8, AT_NUMBERS = 16 };
 enum { AT_RANGES = AT_NUMBERS + 8 * NUMBERS, AT_DELETED_BELOW = RW_MANIFEST_SLOT_BYTES - 8 };
 enum { AT_SEALED_BELOW = AT_DELETED_BELOW - 8, AT_DROPPED_BELOW = AT_SEALED_BELOW - 8 };
+enum { AT_EMPTIED_EPOCH = AT_DROPPED_BELOW - 8, AT_EMPTIED_AT = AT_EMPTIED_EPOCH - 8 };
 
 void rw_manifest_init(struct rw_manifest *m)
 {
@@ -56,6 +57,8 @@ void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t 
     rw_store_be64(ret_slot + AT_DROPPED_BELOW, (uint64_t)(INT64_MAX - m->dropped_below));
     rw_store_be64(ret_slot + AT_SEALED_BELOW, (uint64_t)m->sealed_below);
     rw_store_be64(ret_slot + AT_DELETED_BELOW, (uint64_t)m->deleted_below);
+    rw_store_be64(ret_slot + AT_EMPTIED_AT, (uint64_t)m->emptied_at);
+    rw_store_be64(ret_slot + AT_EMPTIED_EPOCH, (uint64_t)m->emptied_epoch);
     rw_store_be32(ret_slot, checksum(ret_slot));
 }
 
@@ -82,6 +85,8 @@ static void decode_slot(const uint8_t *slot, struct rw_manifest *m)
         INT64_MAX - (int64_t)(rw_load_be64(slot + AT_DROPPED_BELOW) & (uint64_t)INT64_MAX);
     m->sealed_below = (int64_t)rw_load_be64(slot + AT_SEALED_BELOW);
     m->deleted_below = (int64_t)rw_load_be64(slot + AT_DELETED_BELOW);
+    m->emptied_at = (int64_t)rw_load_be64(slot + AT_EMPTIED_AT);
+    m->emptied_epoch = (int64_t)rw_load_be64(slot + AT_EMPTIED_EPOCH);
     const uint8_t *damage = decode_ranges(slot + AT_RANGES, slot[AT_COUNTS], &m->gaps);
     (void)decode_ranges(damage, slot[AT_COUNTS + 1], &m->damage);
 }

@@ -119,3 +119,26 @@ int rw_log_store_agreement(struct rw_log *log)
         log->agreed = epoch;
     return rc;
 }
+
+/* ---- the epoch of the last deleted record ---- */
+
+/* No sync is added: the shorter epoch checkpoint changes the manifest anyway. */
+void rw_log_trim_epochs(struct rw_log *log)
+{
+    struct rw_manifest *m = &log->manifest;
+    const int64_t start = atomic_load(&log->start);
+    if (start == atomic_load(&log->end) && log->epochs.n > 0 && log->epochs.at[0].start < start &&
+        m->epochs_crc != RW_NO_EPOCHS_CRC && !m->must_be_copied) {
+        m->emptied_at = start;
+        m->emptied_epoch = rw_epochs_at(&log->epochs, start - 1);
+    }
+    rw_epochs_truncate_start(&log->epochs, start);
+}
+
+int32_t rw_log_emptied_epoch(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const int64_t at = log->manifest.emptied_at, epoch = log->manifest.emptied_epoch;
+    rw_log_unlock(log);
+    return at > 0 && at == rw_log_start(log) && at == rw_log_end(log) ? (int32_t)epoch : -1;
+}

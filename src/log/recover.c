@@ -576,7 +576,7 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         known = args->recovery_point;
     const int64_t epochs_known = is_cache_true ? atomic_load(&log->end) : known;
     rw_epochs_truncate_end(&log->epochs, epochs_known);
-    rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
+    rw_log_trim_epochs(log);
     /* The file may not know the epochs of the last batches, and they are gone. */
     rw_epochs_truncate_end(&log->epochs, atomic_load(&log->end));
     /* The start had moved on when they were written, and a crash brought it back. */

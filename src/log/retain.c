@@ -225,7 +225,7 @@ static int take_out_first(struct rw_log *log, size_t n)
                 rw_min(log->deleted_unsynced.first, log->segments[i]->base);
             log->deleted_unsynced.last = log->segments[i]->base;
         }
-    rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
+    rw_log_trim_epochs(log);
     rw_log_unlock(log);
     rw_log_forget_damage(log, (struct rw_range){0, start});
     while (n--)
@@ -523,7 +523,7 @@ int rw_log_trim(struct rw_log *log, int64_t offset)
         return RW_OK;
     rw_log_lock(log);
     atomic_store(&log->start, offset);
-    rw_epochs_truncate_start(&log->epochs, offset);
+    rw_log_trim_epochs(log);
     rw_log_unlock(log);
     rw_log_forget_damage(log, (struct rw_range){0, offset});
     return delete_first(log, below_start(log));

@@ -181,6 +181,8 @@ void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value);
 RW_MUST int rw_log_store_manifest(struct rw_log *log);
 /* Makes durable what rw_log_agree() was told. The caller holds the token. */
 RW_MUST int rw_log_store_agreement(struct rw_log *log);
+/* [L] Removes the epochs below the log start. */
+void rw_log_trim_epochs(struct rw_log *log);
 
 /* old_labels.c. While opening, after the manifest was loaded. */
 bool rw_is_old_label(const char *name);

@@ -106,7 +106,7 @@ static bool confirms_last_epoch(const rw_log_report *a, const rw_log_report *b)
     for (int32_t i = 0; i < a->n_epoch_ends && a->epoch_ends[i].end_offset >= b->log_end; i++)
         epoch = a->epoch_ends[i].epoch;
     return is_sound(a) && is_short(b) && b->n_epoch_ends <= 0 && epoch >= 0 &&
-           epoch == b->suspect_epoch;
+           epoch == b->last_epoch;
 }
 
 static bool continues(const rw_log_report *a, const rw_log_report *b)
@@ -130,6 +130,13 @@ static bool has_missed_unclean_election(const struct rw_plan *p, int32_t id)
            latest_epoch(log_of(p, id)) < p->was->unclean_epoch;
 }
 
+/* Only committed records are deleted, and no record after them has an older epoch. */
+static bool predates_deleted(const rw_log_report *log, const rw_log_report *witness)
+{
+    return is_sound(witness) && is_sound(log) && latest_epoch(log) >= 0 &&
+           latest_epoch(log) < witness->last_epoch;
+}
+
 static bool lacks_committed(const struct rw_plan *p, const rw_log_report *log)
 {
     for (int32_t i = 0; i < p->replicas.n; i++) {
@@ -141,7 +148,7 @@ static bool lacks_committed(const struct rw_plan *p, const rw_log_report *log)
             witness->high_watermark < witness->log_end ? witness->high_watermark : witness->log_end;
         /* The offsets and epochs of a damaged log may be wrong; its checkpoint has a checksum. */
         const bool can_refute = knows_epochs(witness) && (is_sound(witness) || !is_sound(log));
-        if (log->log_end < witness->high_watermark ||
+        if (log->log_end < witness->high_watermark || predates_deleted(log, witness) ||
             (can_refute && differs_below(log, witness, shown)))
             return true;
     }
@@ -220,7 +227,7 @@ static bool has_committed_beyond(const rw_log_report *a, const rw_log_report *b)
 
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
-    return (!is_unfit(a) || has_what_it_lost(p, a, b)) &&
+    return (!is_unfit(a) || has_what_it_lost(p, a, b)) && !predates_deleted(a, b) &&
            (continues(a, b) || has_committed_beyond(a, b) || overrules(p, a, b)) &&
            (deleted_below(a) >= deleted_below(b) || count_sound_candidates(p) < 2);
 }

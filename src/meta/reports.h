@@ -28,9 +28,10 @@ enum { RW_REPORT_EVERY_US = 1000000 };
  * epoch_ends names the epochs of the records from the high watermark on, and that of the record
  * before it, the latest first. A high watermark above log_end says that records are missing.
  * agreed_epoch is the one that it has stored (part/part.h); 0: none; -1: its release stores none.
- * A short log with a hole omits epoch_ends, because a corrupt epoch could win the election. It puts
- * the epoch of its last record into suspect_epoch, which is -1 otherwise.
- * was_short says that the log may have lost synced records, which RW_LOG_UNFIT would hide.
+ * last_epoch is the epoch of the record before log_end, or -1. It replaces epoch_ends if all
+ * records were deleted, and in a short log with a hole, where a corrupt epoch could win the
+ * election. was_short says that the log may have lost synced records, which RW_LOG_UNFIT would
+ * hide.
  */
 typedef struct rw_assign_replicas_to_dirs_request_partition rw_log_report;
 

@@ -191,7 +191,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     *row = (rw_log_report){.partition_index = p->index,
                            .leader_epoch = p->part.leader_epoch,
                            .agreed_epoch = -1,
-                           .suspect_epoch = -1};
+                           .last_epoch = -1};
     const bool is_stuck = r->fitness.ailment == RW_AILMENT_STUCK && (!p->log || p->files.to_cut);
     const bool has_failed = p->part.offline || (is_unfit(p) && is_stuck);
     if (has_failed || rw_partition_is_recovering(p)) {
@@ -211,6 +211,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->agreed_epoch = p->log && rw_log_agreed_epoch(p->log) > 0 ? rw_log_agreed_epoch(p->log) : 0;
     row->log_state = (int8_t)state_of(p);
     row->was_short = p->part.was_short;
+    row->last_epoch = p->log ? rw_log_emptied_epoch(p->log) : -1;
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
         r->unfit_choice = p->part.leader_epoch + 1;
     row->high_watermark = p->part.had > p->part.end ? p->part.had : p->part.high_watermark;
@@ -219,7 +220,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->n_epoch_ends = row->epoch_ends ? list_epochs(p, row->epoch_ends) : 0;
     if (row->n_epoch_ends > 0 && row->log_state == RW_LOG_SHORT && p->part.has_hole &&
         p->part.role == RW_PART_NONE) {
-        row->suspect_epoch = row->epoch_ends[0].epoch;
+        row->last_epoch = row->epoch_ends[0].epoch;
         row->n_epoch_ends = 0;
     }
     return row->epoch_ends != NULL;

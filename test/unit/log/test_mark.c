@@ -447,6 +447,24 @@ static void a_replica_with_an_unreadable_end_can_take_later_batches_from_the_jou
     }
 }
 
+static void an_emptied_log_remembers_its_last_epoch(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1);
+    open_log(&l, (struct rw_log_open_args){.is_replica = true});
+    const int32_t epoch = rw_log_latest_epoch(l.t.log);
+    assert_true(epoch >= 0);
+    assert_int_equal(rw_log_emptied_epoch(l.t.log), -1);
+    assert_int_equal(rw_log_trim(l.t.log, END), RW_OK);
+    log_test_close(&l.t, true);
+    open_log(&l, (struct rw_log_open_args){.is_replica = true, .start_offset = END});
+    assert_int_equal(rw_log_emptied_epoch(l.t.log), epoch);
+    log_test_append(&l.t, RECORDS, 1000, 20);
+    assert_int_equal(rw_log_emptied_epoch(l.t.log), -1);
+    log_test_deinit(&l.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -468,6 +486,7 @@ int main(void)
         cmocka_unit_test(a_former_copy_is_kept_only_if_it_may_be_the_last_copy),
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
         cmocka_unit_test(a_replica_with_an_unreadable_end_can_take_later_batches_from_the_journal),
+        cmocka_unit_test(an_emptied_log_remembers_its_last_epoch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -806,13 +806,13 @@ static void an_intact_replica_that_confirms_a_suspect_epoch_leads(void **test_st
                                 .log_start = 1,
                                 .log_end = 1,
                                 .high_watermark = 4,
-                                .suspect_epoch = -1});
+                                .last_epoch = -1});
     for (size_t i = 0; i < RW_COUNT(unconfirmed); i++) {
-        suspect.suspect_epoch = unconfirmed[i];
+        suspect.last_epoch = unconfirmed[i];
         send_report(c, 3, suspect);
         assert_int_equal(topic(c)->partitions[0].leader, -1);
     }
-    suspect.suspect_epoch = 1;
+    suspect.last_epoch = 1;
     send_report(c, 3, suspect);
     assert_int_equal(topic(c)->partitions[0].leader, 1);
 }
@@ -832,6 +832,16 @@ static void a_short_log_waits_for_a_silent_candidate_even_if_it_is_unfit_too(voi
     send_report(c, 3, corrupt);
     assert_int_equal(report(c, 1, "0", 0), -1);
     assert_int_equal(report(c, 2, "0000", 0), 2);
+}
+
+static void a_rolled_back_log_loses_to_one_whose_later_records_were_deleted(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    send_report(
+        c, 2, (rw_log_report){.log_start = 2, .log_end = 2, .high_watermark = 2, .last_epoch = 1});
+    (void)report(c, 1, "", 0);
+    assert_int_equal(report(c, 3, "00000", 0), 2);
 }
 
 int main(void)
@@ -888,6 +898,7 @@ int main(void)
         CASE(an_election_that_passes_over_a_longer_unfit_log_is_in_doubt),
         CASE(an_intact_replica_that_confirms_a_suspect_epoch_leads),
         CASE(a_short_log_waits_for_a_silent_candidate_even_if_it_is_unfit_too),
+        CASE(a_rolled_back_log_loses_to_one_whose_later_records_were_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
