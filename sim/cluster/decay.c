@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/order.h"
 #include "broker/replica/repair.h"
 #include "broker/replica/replicas.h"
@@ -99,7 +100,10 @@ static bool has_twin(const struct rw_sim_node *n, const struct rw_sim_history *h
     for (int id = 1; id <= rw_sim_plan.n_brokers; id++) {
         struct twin t = {rw_sim_node(id)->volume.disk, dir, batch};
         struct rw_vfs *vfs = rw_sim_disk_vfs(t.disk);
-        if (id != n->id && candidates >> (unsigned)id & 1U &&
+        /* A leader may have executed a DeleteRecords request that never reached the others. */
+        const bool is_deleted = h->replicas[id].start >
+                                rw_max((int64_t)rw_load_be64(batch.p), h->replicas[n->id].start);
+        if (id != n->id && !is_deleted && candidates >> (unsigned)id & 1U &&
             vfs->ops->list(vfs, dir, look_for_twin, &t) == 1)
             return true;
     }
