@@ -449,15 +449,20 @@ static int drop_incomplete_snapshots(struct rw_log *log)
     return rw_log_drop_snapshots(log, 0, 0);
 }
 
-/* The evidence for the synced mark is about to be lowered to the new end. The metadata log, which
- * has no resume point, records a loss in its quorum state instead. */
+/* The metadata log, which has no resume point, records a loss in its quorum state instead. */
+static bool is_short_replica(const struct rw_log *log, const struct rw_log_open_args *args)
+{
+    return log->is_replica && args->resumes && !log->read_only &&
+           rw_max(atomic_load(&log->end), args->start_offset) <
+               rw_max(args->recovery_point, args->synced);
+}
+
+/* The evidence for the synced mark is about to be lowered to the new end. */
 static void note_short_replica(struct rw_log *log, const struct rw_log_open_args *args)
 {
-    const int64_t mark = rw_max(args->recovery_point, args->synced);
-    if (!log->is_replica || !args->resumes || log->read_only || log->manifest.was_short ||
-        rw_max(atomic_load(&log->end), args->start_offset) >= mark)
+    if (log->manifest.was_short || !is_short_replica(log, args))
         return;
-    log->missing_below = mark;
+    log->missing_below = rw_max(args->recovery_point, args->synced);
     rw_log_set_short(log, true);
 }
 
@@ -550,7 +555,12 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_finish_truncate_batch(log);
     if (!rc && !log->read_only && log->is_standalone)
         rc = rw_log_preserve_losses(log, args->synced, r->evidence.is_contiguous);
-    if (!rc && is_cache_true && log->epochs.n > 0) /* it knows the epochs of the gap */
+    /* The lost segment or the synced mark would have shown a corrupt offset in the last batch. */
+    if (!rc && !log->contiguous && is_short_replica(log, args))
+        rc = rw_log_check_last_offset(log, rw_log_active(log));
+    /* A repair needs the epochs of the gap, and a segment that does not begin inside a batch. */
+    if (!rc && is_cache_true && log->epochs.n > 0 &&
+        (r->dir.bases_n > 0 || args->start_offset <= 0))
         rc = bridge_gap_to_journal(log, args);
     if (!rc)
         rc = set_positions(log, args);

@@ -568,6 +568,23 @@ static void only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair(void *
     log_test_deinit(&t);
 }
 
+static void a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
+        fill(&t, END);
+        t.config.cleanup_compact = true;
+        open_log(&t, (struct rw_log_open_args){.is_replica = true});
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, END), RW_OK);
+        log_test_close(&t, true);
+        flip(&t, END - RECORDS, OFFSET_AT, is_flipped ? 0x20 : 0);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END + 100});
+        assert_int_equal(rw_log_is_suspect(t.log), is_flipped);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -594,6 +611,7 @@ int main(void)
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
+        cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

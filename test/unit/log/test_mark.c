@@ -465,6 +465,18 @@ static void an_emptied_log_remembers_its_last_epoch(void **state)
     log_test_deinit(&l.t);
 }
 
+static void no_gap_to_the_journal_begins_inside_a_batch(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1);
+    assert_int_equal(rw_file_remove(&l.t.env, l.segment.s), RW_OK);
+    open_log(&l, (struct rw_log_open_args){
+                     .is_replica = true, .committed = END, .journal_from = END, .start_offset = 1});
+    assert_int_equal(rw_log_end(l.t.log), 1);
+    log_test_deinit(&l.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -487,6 +499,7 @@ int main(void)
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
         cmocka_unit_test(a_replica_with_an_unreadable_end_can_take_later_batches_from_the_journal),
         cmocka_unit_test(an_emptied_log_remembers_its_last_epoch),
+        cmocka_unit_test(no_gap_to_the_journal_begins_inside_a_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
