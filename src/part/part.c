@@ -175,6 +175,9 @@ static void take_cut(struct rw_part *p, const struct rw_part_event *e)
         p->had = p->durable_policy ? rw_max(p->had, p->high_watermark) : 0;
     }
     take_positions(p, e, p->high_watermark);
+    /* A repair may reveal that the transaction of an uncommitted marker began earlier. */
+    for (int i = 0; i < 2 && e->has_markers; i++)
+        p->holds[i].floor = p->local_start;
 }
 
 /* A marker that only this replica has can be lost with it, and its transaction is open again. And

@@ -382,6 +382,9 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     /* A repair reopens the log, and that truncates an end which has become unreadable. */
     if (kind == RW_PART_CUT && !p->part.is_outside && found.end < p->part.end)
         found.has_lost = p->work.cut.reason == RW_CUT_ANEW || p->work.cut.reason == RW_CUT_MENDING;
+    /* A leader that serves consumers must not take its last stable offset back. */
+    found.has_markers = kind == RW_PART_CUT && p->work.cut.reason == RW_CUT_MENDING &&
+                        (p->part.role != RW_PART_LEADER || p->damage.is_awaited);
     rw_partition_configure_log(p); /* changed while a job had it */
     rw_partition_release_memo(p);
     rw_log_use_pool(p->log, &p->shard->broker->store->pool);

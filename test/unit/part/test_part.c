@@ -422,6 +422,22 @@ static void copied_gaps_wait_for_a_flush_under_a_lazy_policy(void **state)
     }
 }
 
+static void test_after_a_repair_an_uncommitted_marker_may_end_any_earlier_record(void **state)
+{
+    (void)state;
+    struct rw_part p = opened(true, 0, 0, 0, -1);
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 5, .first_unstable = 3});
+    step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 5});
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 6, .first_unstable = INT64_MAX,
+                                    .has_markers = true});
+    assert_int_equal(rw_part_last_stable(&p), 3);
+    step(&p, (struct rw_part_event){RW_PART_CUT, .end = 6, .durable = 5,
+                                    .first_unstable = INT64_MAX, .has_markers = true});
+    assert_int_equal(rw_part_last_stable(&p), 0);
+    step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 6});
+    assert_int_equal(rw_part_last_stable(&p), 6);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +463,7 @@ int main(void)
         cmocka_unit_test(test_a_single_replica_shows_a_transaction_only_with_its_marker),
         cmocka_unit_test(test_a_leader_is_drained_when_its_isr_has_what_it_acknowledged),
         cmocka_unit_test(copied_gaps_wait_for_a_flush_under_a_lazy_policy),
+        cmocka_unit_test(test_after_a_repair_an_uncommitted_marker_may_end_any_earlier_record),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
