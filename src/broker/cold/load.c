@@ -89,7 +89,7 @@ static int keep(struct rw_cold_load *l, struct rw_cold_piece piece, struct rw_sl
                 bool is_wanted)
 {
     const int rc = rw_cold_cache_keep(cache_of(l), &l->key, piece, bytes, is_wanted, &l->reserved);
-    l->lacks_space = rc == RW_E_FULL;
+    l->cache_code = rc;
     return rc ? rw_err_set(&l->err, RW_E_IO, "cannot keep it in " RW_COLD_CACHE_NAME ": %s",
                            rw_code_text(rc))
               : RW_OK;

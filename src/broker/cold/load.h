@@ -57,7 +57,7 @@ struct rw_cold_load {
     struct rw_cold_room reserved;
     struct rw_cold_unpacker *unpacker;
     int job_code;
-    bool lacks_space; /* for the cache */
+    int cache_code; /* of the last write to the cache */
     bool is_getting, is_canceled, is_block_wanted;
 };
 

@@ -25,6 +25,7 @@
 #include "config/threads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
+#include "broker/replica/fitness.h"
 
 enum {
     RUNS = 4, /* of one partition: groups read at different places */
@@ -174,8 +175,10 @@ static void task_ended(struct task *t)
         l->code == RW_E_NOT_FOUND && l->key.name.is_tail && s->failures < REPLACED_FAILURES;
     if (counts && !is_replaced)
         begin_trouble(p, t, l->err.text);
-    if (counts && l->lacks_space)
+    if (counts && l->cache_code == RW_E_FULL)
         RW_TELL_LISTENERS(p, found_full); /* another replica can serve the readers */
+    if (counts && l->cache_code == RW_E_IO)
+        rw_fitness_read_failed(p, p->part.local_start);
     t->pause.fire = end_pause;
     rw_timer_start_in(l->shard->loop, &t->pause,
                       rw_backoff(FIRST_PAUSE_US, PAUSE_MAX_US, s->failures++));

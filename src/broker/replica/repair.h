@@ -106,7 +106,8 @@ struct rw_repair {
     void (*work)(struct rw_repair *r, struct rw_log *log);
     void (*then)(struct rw_repair *r);
     bool has_job;
-    bool is_void; /* the attempt ends with the job */
+    bool is_job_timed; /* consumers wait for a leader's repair, so it resigns if the job hangs */
+    bool is_void;      /* the attempt ends with the job */
     int code;
 
     /* One stretch. */
