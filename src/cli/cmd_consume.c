@@ -121,7 +121,8 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
             return rw_client_no_memory(&c->client.err);
         c->ends = grown;
         c->has_records |= ends[i] > starts[i];
-        c->is_held_back |= c->committed && high_watermarks[i] > ends[i] && to[i] >= ends[i];
+        c->is_held_back |= c->committed && to[i] >= ends[i] && high_watermarks[i] > ends[i] &&
+                           high_watermarks[i] > from[i];
         /* A range goes no further than what is there: not every partition will ever have its last
          * offset. */
         if ((c->exit_at_end || c->range.to.kind != RW_POINT_NONE) && to[i] > ends[i])
@@ -336,9 +337,9 @@ static bool below_limit(const struct consume *c)
 
 static void note_open_transaction(const struct consume *c)
 {
-    if (c->n_open == 0 && below_limit(c))
+    if (is_idle(c) || (c->n_open == 0 && below_limit(c)))
         rw_cli_note(c->cli, "an open transaction is blocking further records; if rollway txn list "
-                            "does not show it, run rollway cluster health");
+                            "does not show it, run rollway txn find-hanging");
 }
 
 /* Returns an exit code. */
