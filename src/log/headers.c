@@ -131,6 +131,22 @@ int rw_log_check_read_epochs(struct rw_log *log, int64_t crc)
         "nothing confirms the leader epochs of the batches below this offset");
 }
 
+int rw_log_check_last_epoch(struct rw_log *log)
+{
+    const int64_t last = atomic_load(&log->end) - 1;
+    if (!log->is_replica || log->epochs.n == 0 || last < atomic_load(&log->start))
+        return RW_OK;
+    struct rw_segment *s = log->segments[rw_log_segment_at(log, last)];
+    struct rw_locate found;
+    const int rc = rw_log_locate(log, s, s->size, last + 1, last, &found);
+    if (rc || found.at == s->size) /* the scrubber reports corruption */
+        return rw_read_has_failed(rc) ? rc : RW_OK;
+    const int32_t epoch = found.batch.leader_epoch;
+    return epoch < 0 || epoch == rw_epochs_at(&log->epochs, last)
+               ? RW_OK
+               : rw_log_mark_suspect(log, last, "the epoch checkpoint contradicts the last batch");
+}
+
 int rw_log_check_last_offset(struct rw_log *log, const struct rw_segment *s)
 {
     struct rw_scan scan;

@@ -610,6 +610,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
     log->may_checkpoint_lag = r->verdict.may_checkpoint_lag && !log->epochs.went_back;
     if (!rc && are_epochs_in_doubt(r, epochs_from))
         rc = rw_log_check_read_epochs(log, r->epochs_crc);
+    if (!rc && r->verdict.must_confirm_epochs && r->verdict.epochs == RW_EPOCHS_UNCHECKED)
+        rc = rw_log_check_last_epoch(log);
     if (!rc && r->verdict.must_confirm_end)
         rc = rw_log_check_last_offset(log, rw_log_active(log));
     /* The checkpoint could not be written, as on a full disk. The scrubber is about to store these

@@ -244,6 +244,9 @@ RW_MUST int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s,
 RW_MUST int rw_log_check_read_epochs(struct rw_log *log, int64_t crc);
 /* While opening. Logs `why`, and notes durably that the replica must be copied again. */
 RW_MUST int rw_log_mark_suspect(struct rw_log *log, int64_t offset, const char *why);
+/* While opening. A replica is suspect unless its unverified checkpoint has the last batch's epoch.
+ */
+RW_MUST int rw_log_check_last_epoch(struct rw_log *log);
 /* While opening. A replica is suspect unless the last batch of s continues the one before it. */
 RW_MUST int rw_log_check_last_offset(struct rw_log *log, const struct rw_segment *s);
 /* The cache vouches for this batch's epoch at its offset, so it is the one that the log has there.

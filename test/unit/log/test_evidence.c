@@ -585,6 +585,24 @@ static void a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap(void **
     }
 }
 
+static void a_checkpoint_without_a_checksum_must_agree_with_the_last_batch(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_path checkpoint;
+    for (uint8_t mask = 0; mask < 2; mask++) {
+        fill(&t, END);
+        t.config.cleanup_compact = true;
+        damage(&t, RW_CONTIGUOUS_NAME, LOST);
+        damage(&t, RW_MANIFEST_NAME, LOST);
+        assert_int_equal(rw_path_join(&checkpoint, t.dir, RW_EPOCHS_NAME, NULL), RW_OK);
+        assert_int_equal(rw_sim_disk_rot(t.disk, checkpoint.s, 4, mask), RW_OK);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
+        assert_int_equal(rw_log_is_suspect(t.log), mask);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -612,6 +630,7 @@ int main(void)
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
         cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
+        cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
