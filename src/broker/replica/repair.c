@@ -293,7 +293,9 @@ static void forget_below_segments(const struct rw_repair *r)
 {
     const struct rw_partition *p = r->partition;
     const int64_t first = p->part.local_start;
-    rw_log_forget_damage(p->log, (struct rw_range){p->part.start, first});
+    /* A replica's manifest can still list damage from before it was reset. */
+    const int64_t from = p->found.has_replicas ? 0 : p->part.start;
+    rw_log_forget_damage(p->log, (struct rw_range){from, first});
     rw_log_forget_damage(p->log,
                          (struct rw_range){r->given_up.from, rw_min(r->given_up.below, first)});
 }
