@@ -222,8 +222,7 @@ static void take_fetch(struct rw_part *p, const struct rw_part_event *e)
     }
     /* A fetch that arrives late has an older start, and an idle follower names its own only once.
      */
-    const bool is_same_log =
-        e->broker_epoch == f->broker_epoch && e->copy_number == f->copy_number && e->end >= f->end;
+    const bool is_same_log = e->broker_epoch == f->broker_epoch && e->copy_number == f->copy_number;
     f->broker_epoch = e->broker_epoch;
     f->copy_number = e->copy_number;
     f->start = is_same_log ? rw_max(f->start, e->start) : e->start;

@@ -438,6 +438,22 @@ static void test_after_a_repair_an_uncommitted_marker_may_end_any_earlier_record
     assert_int_equal(rw_part_last_stable(&p), 6);
 }
 
+static void test_only_a_new_copy_lowers_the_start_of_a_follower(void **state)
+{
+    (void)state;
+    struct rw_part p = opened(false, 0, 0, 0, -1);
+    struct rw_part_follower other = {.id = 2, .in_sync = true};
+    step(&p,
+         (struct rw_part_event){RW_PART_ASSIGNED, .role = RW_PART_LEADER, .leader_epoch = 4,
+                                .isr = &(struct rw_isr){.followers = &other, .n_followers = 1}});
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
+    step(&p, (struct rw_part_event){RW_PART_FETCHED, .follower = 2, .start = 5, .end = 10});
+    step(&p, (struct rw_part_event){RW_PART_FETCHED, .follower = 2, .end = 6}); /* delayed */
+    assert_int_equal(rw_isr_least_start(&p.isr), 5);
+    step(&p, (struct rw_part_event){RW_PART_FETCHED, .follower = 2, .copy_number = 1});
+    assert_int_equal(rw_isr_least_start(&p.isr), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -464,6 +480,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_is_drained_when_its_isr_has_what_it_acknowledged),
         cmocka_unit_test(copied_gaps_wait_for_a_flush_under_a_lazy_policy),
         cmocka_unit_test(test_after_a_repair_an_uncommitted_marker_may_end_any_earlier_record),
+        cmocka_unit_test(test_only_a_new_copy_lowers_the_start_of_a_follower),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
