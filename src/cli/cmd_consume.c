@@ -267,8 +267,10 @@ static int confirm_idle(struct consume *c)
         rc = list(c, rw_cluster_topic(c->client.cluster, topic), numbers + from, to - from,
                   RW_OFFSET_LATEST, ends + from);
     }
+    c->is_held_back = false; /* a transaction may have ended or begun since the start */
     for (int i = 0; rc == RW_OK && i < count; i++) {
         const struct rw_consumer_partition *p = rw_consumer_partition(c->consumer, i);
+        c->is_held_back |= c->committed && p->high_watermark > ends[i];
         if (!p->paused && p->position < ends[i])
             c->idle_us = 0;
     }

@@ -17,7 +17,8 @@ from kit.kwire import batch
 from kit.logs import Web
 from kit.schemas import record, register
 from kit.secured import Secured
-from kit.txn_requests import Producer, corrupt_marker_after, fetch_committed, read_committed, visible
+from kit.txn_requests import Producer, corrupt_marker_after, fetch_committed, read_committed
+from kit.txn_requests import visible
 
 OFFSETS = "__consumer_offsets"
 WRITTEN = [f"value-{i}-".ljust(3000, ".") for i in range(12)]

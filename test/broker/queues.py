@@ -390,6 +390,7 @@ def _():
     p.end(False)
     until(lambda: p.produce("t", 0, b"committed") == "NONE", "written")
     same([], one.fetch(wait=100))
+    b.run("consume", "t", "--read-committed", "--idle-timeout", "300ms", warns="open transaction")
     p.end(True)
     same([(2, 2, 1)], one.fetch())
 
