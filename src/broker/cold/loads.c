@@ -25,7 +25,6 @@
 #include "config/threads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
-#include "broker/replica/fitness.h"
 
 enum {
     RUNS = 4, /* of one partition: groups read at different places */
@@ -178,7 +177,7 @@ static void task_ended(struct task *t)
     if (counts && l->cache_code == RW_E_FULL)
         RW_TELL_LISTENERS(p, found_full); /* another replica can serve the readers */
     if (counts && l->cache_code == RW_E_IO)
-        rw_fitness_read_failed(p, p->part.local_start);
+        RW_TELL_LISTENERS(p, cache_failed);
     t->pause.fire = end_pause;
     rw_timer_start_in(l->shard->loop, &t->pause,
                       rw_backoff(FIRST_PAUSE_US, PAUSE_MAX_US, s->failures++));

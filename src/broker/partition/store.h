@@ -17,6 +17,8 @@ struct rw_partition_listener {
     void (*working)(struct rw_partition *p);
     /* A write to it has found no space, or was refused because the disk is full. */
     void (*found_full)(struct rw_partition *p);
+    /* An I/O error in the cold cache has failed one of its readers. */
+    void (*cache_failed)(struct rw_partition *p);
     /* Its log is about to go to rest. */
     void (*resting)(struct rw_partition *p);
     /* In the job that cuts its log at p->work.cut.offset, before anything is taken away. */

@@ -366,6 +366,11 @@ static void partition_works(struct rw_partition *p)
         rw_watch_add(p->replica);
 }
 
+static void partition_cache_failed(struct rw_partition *p)
+{
+    rw_fitness_read_failed(p, p->part.local_start);
+}
+
 static void partition_found_full(struct rw_partition *p)
 {
     if (!p->replica)
@@ -385,6 +390,7 @@ static void partition_deleted_early(struct rw_partition *p)
 
 const struct rw_partition_listener rw_replicas_listener = {.working = partition_works,
                                                            .found_full = partition_found_full,
+                                                           .cache_failed = partition_cache_failed,
                                                            .moved = partition_moved,
                                                            .cut = partition_cut,
                                                            .deleted_early = partition_deleted_early,
