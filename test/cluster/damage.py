@@ -489,6 +489,17 @@ def _():
         is_reported(c, c[2], "log_failed")
 
 
+@scenario("a leader whose repair hangs in a sync resigns, although nobody writes", long=True)
+def _():
+    c = Cluster(rollway_search_default="off")
+    c.create("t", [(1, 2, 3)])
+    written = write_batches(c)
+    with ailing(c[1], SYNCS, HANG, [c[1].first_segment("t")]):
+        overwrite(c[1], "batch2-3", 0, 1)
+        until(lambda: c.partitions("t")[0].leader in (2, 3), "it stays the leader")
+        same(written, values(c.read("t")))
+
+
 @scenario("the only replica reports that it cannot read its log before anybody reads")
 def _():
     c = Cluster(rollway_search_default="off")

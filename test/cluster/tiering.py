@@ -9,7 +9,7 @@ import shutil
 from itertools import count
 
 from kit import Cluster, batch, main, same, scenario, step, until, values
-from kit.ailments import NO_SPACE, ailing, take
+from kit.ailments import FAIL, NO_SPACE, ailing, take
 from kit.bucket import Bucket
 from kit.health import is_healthy
 from kit.process import text_of
@@ -63,14 +63,23 @@ def _():
     until(lambda: not bucket.records(), "the objects of a deleted topic stay")
 
 
-@scenario("a leader that has no space for its cache hands over")
-def _():
+def hands_over_when_its_cache_fails(how):
     c = cluster_with(Bucket())
     c.create("t", [(1, 2, 3)], **TIERED)
     made = fill(c, [1, 2, 3])
-    with ailing(c[1], "/^mkdir", NO_SPACE):
+    with ailing(c[1], "/^mkdir", how):
         until(lambda: c[1].fetch("t", 0, 0) and c.partitions("t")[0].leader != 1, "it stays")
         same(made, values(c.read("t")))
+
+
+@scenario("a leader that has no space for its cache hands over")
+def _():
+    hands_over_when_its_cache_fails(NO_SPACE)
+
+
+@scenario("a leader whose cache has I/O errors hands over", long=True)
+def _():
+    hands_over_when_its_cache_fails(FAIL)
 
 
 @scenario("a new replica that is stopped while it begins behind the bucket shows all", long=True)
