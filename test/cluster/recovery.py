@@ -275,6 +275,40 @@ def _():
         same(["committed"], values(c.equal_replicas(topic)[0]), topic)
 
 
+@scenario("a closed log whose records were all deleted disqualifies an old disk", long=True)
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+
+    def is_closed():
+        return not any("/t-0/" in path for path in c[1].open_files())
+
+    c = Cluster(rollway_log_idle_ms=200, rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2)], rollway_search="off")
+    c[1].stop()
+    until(lambda: c[2].produce("t", 0, numbered("cut", 3), acks=1)[0] == "NONE", "no write")
+    c[2].stop()
+    shutil.copytree(c[2].data, c[2].data + ".old")
+    start(c, c[1])
+    until(lambda: c.partitions("t")[0].leader == 1, "node 1 does not lead")
+    start(c, c[2])
+    c.settled("t")
+    c.write("t", ["deleted"])
+    same(("NONE", 1), c[1].delete_records("t", 0, 1), "the deletion")
+    until(is_closed, "the log stays open")
+    step("node 1 stores the summary of its closed log, which spares it the recovery")
+    c[1].stop()
+    start(c, c[1])
+    c.settled("t")
+    until(is_closed, "the log stays open")
+    c.kill([c[1], c[2]])
+    c[2].wipe()
+    shutil.copytree(c[2].data + ".old", c[2].data, dirs_exist_ok=True)
+    start(c, c[1], c[2])
+    c.settled("t")
+    same(1, c.at_leader("t", 0, lambda node: node.offset("t", 0))[1], "the log end offset")
+
+
 @scenario("a candidate whose old disk lacks a tombstone is copied anew, once it can be spared")
 def _():
     def table():

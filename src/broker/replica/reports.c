@@ -184,6 +184,15 @@ static enum rw_log_report_state state_of(const struct rw_partition *p)
     return are_epochs_proven(p) ? RW_LOG_KNOWN : RW_LOG_UNPROVEN;
 }
 
+/* The summary of a closed log has only the epoch of its last record. Uncommitted records need all
+ * epochs and a sync, and the last epoch of an emptied log is in its manifest. */
+static bool is_summary_enough(const struct rw_partition *p)
+{
+    const int64_t committed =
+        rw_min(p->part.high_watermark, rw_part_mark(&p->part, RW_MARK_DURABLE));
+    return p->part.end == 0 || (committed == p->part.end && p->part.local_start < p->part.end);
+}
+
 /* False: there is nothing to say yet, or no memory. */
 static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_report *row)
 {
@@ -199,8 +208,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
         return true;
     }
     row->log_end = rw_part_mark(&p->part, RW_MARK_DURABLE);
-    /* Its epochs have to be read, or its end synced. */
-    if (!p->log && rw_min(p->part.high_watermark, row->log_end) < p->part.end) {
+    if (!p->log && !is_summary_enough(p)) {
         r->for_epochs.wake = log_opened;
         if (rw_list_empty(&r->for_epochs.link))
             rw_partition_wait_log(p, &r->for_epochs);
