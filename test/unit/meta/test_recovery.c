@@ -615,6 +615,16 @@ static void a_leader_that_yields_has_all_logs_compared_again(void **test_state)
     assert_int_equal(report(c, 1, "000122", 6), 1); /* which names only epoch 2 */
 }
 
+static void a_returning_log_that_refutes_a_yielding_leader_need_not_be_longer(void **test_state)
+{
+    struct cluster *c = *test_state;
+    lead_without_the_first(c);
+    report_short(c, 3, 0);
+    (void)report(c, 3, "00", 1);
+    (void)report(c, 2, "00", 1);
+    assert_int_equal(report(c, 1, "01", 2), 1);
+}
+
 static void a_short_leader_that_has_written_is_doubted_alone(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -881,6 +891,7 @@ int main(void)
         CASE(an_election_is_not_marked_if_all_have_reported),
         CASE(an_election_without_a_report_is_marked_in_snapshots_too),
         CASE(a_leader_that_yields_has_all_logs_compared_again),
+        CASE(a_returning_log_that_refutes_a_yielding_leader_need_not_be_longer),
         CASE(a_short_leader_that_has_written_is_doubted_alone),
         CASE(a_log_without_epochs_refutes_no_other),
         CASE(unproven_epochs_do_not_even_refute_an_unfit_log),
