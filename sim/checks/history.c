@@ -150,14 +150,46 @@ static void push_entry(struct rw_sim_history *h, struct rw_sim_entry e)
     h->entries[h->end++] = e;
 }
 
-/* A replica whose log was trimmed before it came knows nothing of the producers there. */
+/* A single replica may compact before its high watermark has passed a marker, which it syncs first.
+ * Whether it was right shows at the end, when all logs are compared once more. */
+static bool may_be_decided(const struct rw_sim_entry *e)
+{
+    return e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1;
+}
+
+static bool is_superseded(const struct rw_sim_history *h, int64_t offset)
+{
+    for (int64_t at = offset + 1; at < h->end; at++) {
+        const struct rw_sim_entry *e = &h->entries[at];
+        if (e->key == h->entries[offset].key && !e->is_marker &&
+            (e->fate == RW_SIM_COMMITTED || may_be_decided(e)))
+            return true;
+    }
+    return false;
+}
+
+static bool may_be_compacted(const struct rw_sim_history *h, int64_t offset)
+{
+    const struct rw_sim_entry *e = &h->entries[offset];
+    return rw_sim_topics[h->topic].is_compacted &&
+           (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED || may_be_decided(e) ||
+            is_superseded(h, offset));
+}
+
+/* A replica whose log was trimmed before it came knows nothing of the producers there. Compaction
+ * keeps only a producer's last batch as evidence of its sequence. If a single broker's copy of that
+ * batch is corrupt, nothing shows that the compacted ones before it were ever stored. */
 static void check_producers_order(const struct rw_sim_history *h, const struct rw_sim_entry *e)
 {
     if (!e->tag.serial || e->producer_id == RW_NO_PRODUCER_ID)
         return;
+    bool has_corrupt_batch = false;
     for (int64_t at = h->end - 1; at >= h->start; at--) {
         const struct rw_sim_entry *before = &h->entries[at];
-        if (before->producer_id != e->producer_id || !before->tag.serial || before->is_damaged)
+        if (before->producer_id != e->producer_id || !before->tag.serial)
+            continue;
+        has_corrupt_batch |= before->is_damaged;
+        if (before->is_damaged || (has_corrupt_batch && may_be_compacted(h, at)))
             continue;
         RW_SIM_CHECK(before->tag.serial < e->tag.serial,
                      "doubled: %s has record %d at %" PRId64 " and %d at %" PRId64, h->name,
@@ -250,35 +282,11 @@ void rw_sim_history_meet(struct rw_sim_history *h, const struct rw_batch *b,
                  e.leader_epoch);
 }
 
-/* A single replica may compact before its high watermark has passed a marker, which it syncs first.
- * Whether it was right shows at the end, when all logs are compared once more. */
-static bool may_be_decided(const struct rw_sim_entry *e)
-{
-    return e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1;
-}
-
-static bool is_superseded(const struct rw_sim_history *h, int64_t offset)
-{
-    for (int64_t at = offset + 1; at < h->end; at++) {
-        const struct rw_sim_entry *e = &h->entries[at];
-        if (e->key == h->entries[offset].key && !e->is_marker &&
-            (e->fate == RW_SIM_COMMITTED || may_be_decided(e)))
-            return true;
-    }
-    return false;
-}
-
 void rw_sim_history_miss(const struct rw_sim_history *h, int64_t from, int64_t to)
 {
-    for (int64_t at = from; at < to; at++) {
-        const struct rw_sim_entry *e = at < h->end ? &h->entries[at] : NULL;
-        if (e && e->is_given_up)
-            continue;
-        RW_SIM_CHECK(e && rw_sim_topics[h->topic].is_compacted &&
-                         (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED ||
-                          may_be_decided(e) || is_superseded(h, at)),
+    for (int64_t at = from; at < to; at++)
+        RW_SIM_CHECK(at < h->end && (h->entries[at].is_given_up || may_be_compacted(h, at)),
                      "lost: the record of %s at %" PRId64 " is missing", h->name, at);
-    }
 }
 
 void rw_sim_history_acked(const struct rw_sim_history *h, int64_t offset, int32_t serial)
