@@ -185,12 +185,14 @@ static enum rw_log_report_state state_of(const struct rw_partition *p)
 }
 
 /* The summary of a closed log has only the epoch of its last record. Uncommitted records need all
- * epochs and a sync, and the last epoch of an emptied log is in its manifest. */
+ * epochs and a sync. The last epoch of an emptied log is in its manifest, and serves only to
+ * disqualify other replicas. */
 static bool is_summary_enough(const struct rw_partition *p)
 {
     const int64_t committed =
         rw_min(p->part.high_watermark, rw_part_mark(&p->part, RW_MARK_DURABLE));
-    return p->part.end == 0 || (committed == p->part.end && p->part.local_start < p->part.end);
+    const bool is_emptied = p->part.end > 0 && p->part.local_start == p->part.end;
+    return committed == p->part.end && (!is_emptied || metadata_of(p)->n_replicas == 1);
 }
 
 /* False: there is nothing to say yet, or no memory. */
