@@ -20,6 +20,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parent.parent
 HINTS = HERE / "seeds.txt"
 TESTED_SEEDS = "test/simulation/seeds.txt"
+PYTHON = "/usr/bin/python3"  # has the Kafka clients that the scenarios import
 PATIENCE_S = "30"  # of a scenario, for what the mistake keeps from happening
 
 
@@ -172,7 +173,7 @@ def find_mistake(mistake: Mistake, hint: int | None, args: argparse.Namespace) -
 @functools.cache
 def run_test(program: str, test: str, scenario: str) -> str:
     """Words about its failure; none if it passes."""
-    command = [str(TOP / test), program, scenario] if scenario else [program]
+    command = [PYTHON, str(TOP / test), program, scenario] if scenario else [program]
     run = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                          errors="replace", env={**os.environ, "ROLLWAY_PATIENCE": PATIENCE_S})
     failure = re.search(r"^(?:\[  FAILED  \]|not ok \d+ -) (.*)", run.stdout, re.M)
