@@ -281,3 +281,49 @@ void rw_qsim_voter_meets_stale_leader_twice(void)
     copy_stale_leader(3);
     heal_and_end();
 }
+
+static struct rw_qsim_message delayed_fetch;
+
+static bool passes_but_first_fetch_of_3(const struct rw_qsim_message *m)
+{
+    const bool is_current = m->request.epoch == rw_qsim_node(1)->raft.ballot.epoch;
+    if (m->asker != 3 || m->server != 1 || m->request.kind != RW_RAFT_FETCH || !is_current)
+        return passes(m);
+    delayed_fetch = *m;
+    rw_qsim_weather.passes = passes;
+    return false;
+}
+
+static void serve_delayed_fetch(struct rw_sim_event *e)
+{
+    struct rw_qsim_node *stale = rw_qsim_node(e->process->host);
+    struct rw_qsim_message *m = rw_sim_new(sizeof(*m));
+    RW_SIM_CHECK(rw_qsim_leads(stale) && rw_qsim_node(3)->disk.durable == stale->disk.last,
+                 "no progress: 3 has not copied the stale log");
+    *m = delayed_fetch;
+    rw_qsim_node_serve(stale, m);
+}
+
+/* A fetch that node 3 sent with a diverging log arrives after node 3 has lost that log and copied
+ * the stale leader's. The leader must neither count the copy nor send its commit offset. */
+void rw_qsim_delayed_fetch_meets_stale_leader(void)
+{
+    const unsigned electors = NODE_1 | NODE_2, others = NODE_2 | NODE_3;
+    start_voters(3, -1);
+    elect((struct script){.leader = 3, .electors = electors, .followers = electors});
+    script.followers = 0;
+    rw_qsim_node_append(rw_qsim_node(3));
+    struct rw_qsim_node *stale =
+        elect((struct script){.leader = 1, .electors = NODE_2, .followers = NODE_2});
+    rw_qsim_weather.passes = passes_but_first_fetch_of_3;
+    script.followers = others;
+    rw_sim_world_run(10 * RW_SIM_SECOND);
+    RW_SIM_CHECK(rw_qsim_weather.passes == passes, "no progress: 3 does not fetch");
+
+    replace_paused_leader(others);
+    rw_qsim_node_append(stale);
+    struct rw_sim_event arrival = {.run = serve_delayed_fetch, .process = &stale->process};
+    rw_sim_event_in(&arrival, stale->process.paused_until_us - rw_sim_now_us() + RW_SIM_SECOND);
+    copy_stale_leader(3);
+    heal_and_end();
+}

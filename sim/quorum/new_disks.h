@@ -9,3 +9,4 @@ void rw_qsim_voter_restarts_during_catch_up(void);
 void rw_qsim_two_voters_are_empty(void);
 void rw_qsim_added_voter_meets_stale_leader(void);
 void rw_qsim_voter_meets_stale_leader_twice(void);
+void rw_qsim_delayed_fetch_meets_stale_leader(void);

@@ -5,6 +5,9 @@
  * The leader may have been replaced without knowing it, and its successor may have made the node a
  * voter. So it withholds the offset until the others have committed a record that was written after
  * the node began to copy the log. A fetch from offset 0 may follow another loss, and starts over.
+ *
+ * A fetch that the node sent before its loss can arrive late, and then says that it is not new.
+ * That is true only of that fetch, and never of another one that the leader has counted or holds.
  */
 #include "base/assert.h"
 #include "quorum/raft_private.h"
@@ -20,12 +23,20 @@ static bool is_only_possible_leader(const struct rw_raft *r)
     return rw_raft_is_alone(r) && r->log.voters_end <= r->committed;
 }
 
-/* A new voter counts for no majority. change.c writes its record, if the voters are in the log. */
+/* change.c writes the record that a new voter waits for, if the voters are in the log. */
+static bool is_from_new_voter(const struct rw_raft *r, const struct rw_raft_request *q)
+{
+    return q->is_new && r->log.voters_end >= 0;
+}
+
+/* A new voter counts for no majority. */
 static void note_voter(const struct rw_raft *r, struct rw_raft_peer *p,
                        const struct rw_raft_request *q)
 {
     p->can_vote = !q->is_new;
-    if (!q->is_new || r->log.voters_end < 0)
+    if (p->new_at >= 0 && !is_from_new_voter(r, q))
+        p->end = -1;
+    if (!is_from_new_voter(r, q))
         p->new_at = -1;
     else if (q->mark.end == 0)
         p->new_at = RW_RAFT_NEVER;
@@ -63,7 +74,7 @@ bool rw_raft_catch_up_may_end(const struct rw_raft *r, const struct rw_raft_peer
                               const struct rw_raft_request *q)
 {
     if (voter)
-        return voter->new_at < r->committed;
+        return voter->new_at < 0 ? !is_from_new_voter(r, q) : voter->new_at < r->committed;
     if (!q->is_new || is_only_possible_leader(r))
         return true;
     for (size_t i = 0; i < RW_COUNT(r->newcomers.items); i++)
