@@ -21,7 +21,7 @@ static struct rw_log_verdict judge_present(const struct rw_log_facts *facts,
 {
     const bool lacks_synced = found->end < rw_log_synced_end(facts);
     if (found->end < facts->journal_end)
-        return verdict(RW_LOG_IS_SHORT, "a power cut has left them only in the broker's journal");
+        return verdict(RW_LOG_IS_SHORT, "they are only in the broker's journal");
     if (found->has_bad_batches || (found->has_bad_tail && lacks_synced))
         return verdict(RW_LOG_IS_DAMAGED, "records cannot be read");
     if (lacks_synced)

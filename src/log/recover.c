@@ -421,6 +421,11 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
     /* Only a log without other replicas keeps its missing first segments as damage. */
     if (log->is_replica)
         rw_log_forget_damage(log, (struct rw_range){0, args->start_offset});
+    if (v->is_manifest_lost)
+        rw_diag(log->env->diag, RW_WARN, "log",
+                "the manifest is missing or corrupt, or another program wrote the log; leader "
+                "epochs and the list of segments cannot be verified",
+                rw_kv_str("dir", log->dir));
     if (v->is_start_unknown)
         rw_diag(log->env->diag, RW_WARN, "log",
                 "without a manifest and an epoch checkpoint, it is unknown whether these offsets "
@@ -431,9 +436,10 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
         return;
     if (log->epochs.n > 0)
         rw_epochs_clear(&log->epochs);
-    rw_diag(log->env->diag, RW_WARN, "log",
-            "the epoch checkpoint is damaged, or another program wrote it; reading the batches",
-            rw_kv_str("dir", log->dir));
+    if (!v->is_manifest_lost)
+        rw_diag(log->env->diag, RW_WARN, "log",
+                "the epoch checkpoint is damaged, or another program wrote it; reading the batches",
+                rw_kv_str("dir", log->dir));
 }
 
 /* No replay can correct the snapshots once a batch that they lack has left the disk. Without them,

@@ -421,8 +421,9 @@ int rw_log_recover_segment(struct rw_log *log, struct rw_segment *s, int64_t nex
         if (rc)
             return rc;
         rw_diag(log->env->diag, zeros ? RW_INFO : RW_WARN, "log",
-                zeros ? "cutting off zeros behind the end"
-                      : "cutting off what a crash left unfinished",
+                zeros             ? "cutting off zeros behind the end"
+                : p.next < p.mark ? "truncating the corrupt end of a segment"
+                                  : "cutting off what a crash left unfinished",
                 rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base),
                 rw_kv_int("offset", p.next), rw_kv_uint("bytes", s->size - p.good));
         log->cut_bytes += zeros ? 0 : s->size - p.good;

@@ -8,13 +8,18 @@ static bool has_manifest(const struct rw_log_evidence *e)
     return e->manifest_state == RW_FILE_READABLE;
 }
 
-/* Other programs write logs without a manifest, and a repair of the metadata log writes
- * none. Any other replica had one. */
-static bool has_lost_manifest(const struct rw_log_evidence *e)
+/* Other programs write logs without a manifest. */
+static bool lacks_manifest(const struct rw_log_evidence *e)
 {
     return e->manifest_state == RW_FILE_CORRUPT ||
-           (!has_manifest(e) && e->is_replica && (e->has_own_files || e->is_compacted) &&
-            !e->has_old_labels && !e->is_empty);
+           (!has_manifest(e) && (e->has_own_files || e->is_compacted) && !e->has_old_labels &&
+            !e->is_empty);
+}
+
+/* A repair of the metadata log writes none. Any other replica had one. */
+static bool has_lost_manifest(const struct rw_log_evidence *e)
+{
+    return lacks_manifest(e) && (e->is_replica || e->manifest_state == RW_FILE_CORRUPT);
 }
 
 static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
@@ -98,6 +103,7 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
     v.journal_has_unsealed = (e->is_served || has_manifest(e)) && e->is_synced_always &&
                              !e->has_bad_slot && !e->has_old_labels;
     v.is_standalone = !e->is_served && e->has_lock_file && e->manifest_state == RW_FILE_MISSING;
+    v.is_manifest_lost = e->is_served && lacks_manifest(e);
     v.synced = judge_synced(e, v.sealed_below);
     judge_start(e, &v);
     return v;

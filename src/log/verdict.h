@@ -70,7 +70,8 @@ struct rw_recovery_verdict {
     bool must_have_all_segments;
     bool journal_has_unsealed; /* it has all acknowledged records of segments after sealed_below */
     bool is_start_unknown;
-    bool is_standalone; /* a log of the library: no journal or replica can restore what is cut */
+    bool is_manifest_lost; /* of a broker's log; the operator is told */
+    bool is_standalone;    /* a log of the library: no journal or replica can restore what is cut */
 };
 
 struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *evidence);

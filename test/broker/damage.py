@@ -92,6 +92,18 @@ def _():
     is_named(b, "2-2")
 
 
+@scenario("a lost manifest is reported once, and costs no record")
+def _():
+    b = with_records()
+    b.stop(signal.SIGKILL)
+    os.remove(f"{b.data}/t-0/.rollway-manifest")
+    for _ in range(2):
+        b.start()
+        same(WRITTEN, values(b.read("t")))
+        b.stop()
+    same(1, b.log().count("the manifest is missing or corrupt"), "warnings")
+
+
 @scenario("after a restart the scrubber goes on where it was, and then reads what lies before")
 def _():
     def stored_offset():
