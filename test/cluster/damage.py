@@ -49,6 +49,30 @@ def _():
     same(written, values(c.equal_replicas("t")[0]), "the records")
 
 
+@scenario("a consumer retries corruption in the leader until the other replicas have been asked")
+def _():
+    def final_error(offset):
+        def attempt():
+            error = c[1].fetch("t", 0, offset)[0]
+            return error != "NOT_LEADER_OR_FOLLOWER" and error
+
+        return until(attempt, "the consumer retries for ever")
+
+    c = Cluster(rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2)], rollway_search="off", index_interval_bytes=200)
+    write_batches(c)
+    for node in (c[2], c[1]):
+        node.stop()
+        overwrite(node, "batch4-3", 0, 1)
+    overwrite(c[1], "batch1-3", 0, 1)
+    for node in (c[1], c[2]):
+        node.start()
+    c.settled("t")
+    c.lead("t", {0: 1})
+    same("NONE", final_error(5), "the batch that node 2 has")
+    same("CORRUPT_MESSAGE", final_error(20), "the batch that no replica has")
+
+
 @scenario("old segments that are removed from a running leader are copied from the other replicas")
 def _():
     c = Cluster(rollway_scrub_bytes_per_second=0)

@@ -289,7 +289,17 @@ static void read_items(struct rw_fan_leg *leg)
     }
 }
 
-static void report_read_error(struct rw_shard *owner, struct rw_fetch_item *item)
+/* Most consumers stop at CORRUPT_MESSAGE. They should retry until a repair has been attempted. */
+static void report_corruption(const struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    struct rw_partition *p = item->base.partition;
+    rw_tell_damage(p, item->offset);
+    if (p->damage.is_untried && f->follower < 0 && !f->any_replica)
+        item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
+}
+
+static void report_read_error(struct rw_shard *owner, const struct rw_fetch *f,
+                              struct rw_fetch_item *item)
 {
     int rc = item->code;
     item->base.error = (int16_t)(rc == RW_E_CORRUPT ? RW_KERR_CORRUPT_MESSAGE
@@ -304,7 +314,7 @@ static void report_read_error(struct rw_shard *owner, struct rw_fetch_item *item
             rw_kv_int("partition", p->index), rw_kv_int("offset", item->offset),
             rw_kv_code("error", rc));
     if (rc == RW_E_CORRUPT && !item->is_cold)
-        rw_tell_damage(p, item->offset);
+        report_corruption(f, item);
     if (rc == RW_E_IO)
         rw_fitness_read_failed(p, item->offset);
 }
@@ -316,7 +326,7 @@ static void read_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
         const struct rw_partition *p = item->base.partition;
         item->base.reads = false;
         if (item->code)
-            report_read_error(owner, item);
+            report_read_error(owner, f, item);
         else if (item->range.n && p && p->metrics && f->follower < 0)
             p->metrics->fetch_bytes += item->range.n;
         if (!item->code && f->follower < 0)

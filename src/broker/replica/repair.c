@@ -70,7 +70,7 @@ void rw_repair_forget(struct rw_partition *p)
         return;
     p->damage.repair = NULL;
     p->damage.below = p->damage.lacked_below = 0;
-    p->damage.is_awaited = p->damage.may_lack_producers = false;
+    p->damage.is_untried = p->damage.is_awaited = p->damage.may_lack_producers = false;
     r->partition = NULL;
     rw_list_remove(&r->queue);
     rw_timer_stop(r->shard->loop, &r->due);
@@ -145,8 +145,8 @@ static void review_service(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
     const bool was_awaited = p->damage.is_awaited;
-    p->damage.is_awaited =
-        r->has_unread_producers && p->found.has_replicas && r->tried_epoch != p->part.leader_epoch;
+    p->damage.is_untried = p->found.has_replicas && r->tried_epoch != p->part.leader_epoch;
+    p->damage.is_awaited = r->has_unread_producers && p->damage.is_untried;
     if (was_awaited && !p->damage.is_awaited)
         rw_partition_wake_readers(p);
 }
