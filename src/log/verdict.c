@@ -22,6 +22,13 @@ static bool has_lost_manifest(const struct rw_log_evidence *e)
     return lacks_manifest(e) && (e->is_replica || e->manifest_state == RW_FILE_CORRUPT);
 }
 
+/* The files may still reach the synced mark, if an offset in them is corrupt. */
+static bool has_lost_last_segment(const struct rw_log_evidence *e)
+{
+    const int64_t newest = e->manifest->sealed_below;
+    return has_manifest(e) && newest < INT64_MAX && e->last_base < newest;
+}
+
 static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
 {
     const int64_t crc = e->manifest->epochs_crc;
@@ -92,7 +99,8 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
         v.epochs_crc = v.epochs == RW_EPOCHS_VERIFIED ? e->epochs_crc : RW_NO_EPOCHS_CRC;
     v.must_confirm_epochs =
         e->is_synced_always && (v.epochs == RW_EPOCHS_UNKNOWN || has_lost_manifest(e));
-    v.must_confirm_end = e->is_replica && e->is_compacted && has_lost_manifest(e);
+    v.must_confirm_end = e->is_replica && ((e->is_compacted && has_lost_manifest(e)) ||
+                                           (!e->is_contiguous && has_lost_last_segment(e)));
     v.may_checkpoint_lag =
         e->manifest_state == RW_FILE_MISSING && e->epochs_state == RW_FILE_READABLE;
     /* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in.

@@ -603,6 +603,27 @@ static void a_checkpoint_without_a_checksum_must_agree_with_the_last_batch(void 
     }
 }
 
+static void a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment(void **state)
+{
+    (void)state;
+    enum { LAST_KEPT = SECOND_BASE - RECORDS, LAST_LOST = END - RECORDS };
+    struct log_test t;
+    struct rw_path lost;
+    for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
+        fill(&t, END);
+        t.config.cleanup_compact = true;
+        open_log(&t, (struct rw_log_open_args){.is_replica = true});
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, END), RW_OK);
+        log_test_close(&t, true);
+        assert_int_equal(rw_path_of(&lost, t.dir, SECOND_BASE, RW_SUFFIX_LOG, NULL), RW_OK);
+        rw_sim_disk_lose(t.disk, lost.s);
+        flip(&t, LAST_KEPT, OFFSET_AT, is_flipped ? LAST_KEPT ^ LAST_LOST : 0);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
+        assert_int_equal(rw_log_is_suspect(t.log), is_flipped);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -630,6 +651,7 @@ int main(void)
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
         cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
+        cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
