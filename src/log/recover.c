@@ -362,21 +362,40 @@ static int set_positions(struct rw_log *log, const struct rw_log_open_args *args
     return rc;
 }
 
+static int add_empty_segment(struct recovery *r, int64_t base)
+{
+    struct rw_segment *s;
+    const int rc = rw_segment_create(r->log, base, &r->log->config, &s);
+    if (rc)
+        return rc;
+    rw_segment_unref(s);
+    r->log->dir_changes++;
+    return rw_log_listing_add(&r->dir, base);
+}
+
 /* In a replica an empty one stands in for it, so that the log does not seem to start later:
  * followers would delete up to there. */
 static int replace_missing_first(struct recovery *r, int64_t start)
 {
-    struct rw_log *log = r->log;
-    const int64_t base = log->manifest.first; /* the log start may lie inside of a batch */
-    struct rw_segment *s;
-    if (!log->is_replica || r->dir.bases_n == 0 || r->dir.bases[0] <= rw_max(base, start))
+    const int64_t base = r->log->manifest.first; /* the log start may lie inside of a batch */
+    if (!r->log->is_replica || r->dir.bases_n == 0 || r->dir.bases[0] <= rw_max(base, start))
         return RW_OK;
-    int rc = rw_segment_create(log, base, &log->config, &s);
+    return add_empty_segment(r, base);
+}
+
+/* A corrupt offset may have moved a batch into the lost segment's range, where it would hide the
+ * loss. An empty segment in that place shows the offset to be wrong, at every later open too.
+ * Batches that enter the range without a gap were written by a program that truncated the log. */
+static int replace_missing_last(struct recovery *r)
+{
+    struct rw_segment *s;
+    bool follows_gap = false;
+    int rc = open_listed(r, r->evidence.last_base, &s);
     if (rc)
         return rc;
+    rc = rw_log_is_gap_before(s, r->verdict.sealed_below, &follows_gap);
     rw_segment_unref(s);
-    log->dir_changes++;
-    return rw_log_listing_add(&r->dir, base);
+    return rc || !follows_gap ? rc : add_empty_segment(r, r->verdict.sealed_below);
 }
 
 /* A flush raises it from there. */
@@ -478,6 +497,8 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
     int rc = raise_recovery_point(r, args);
     if (!rc)
         rc = replace_missing_first(r, args->start_offset);
+    if (!rc && r->verdict.must_bound_end)
+        rc = replace_missing_last(r);
     if (!rc)
         rc = load_segments(log, args, r);
     if (!rc)

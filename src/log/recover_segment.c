@@ -379,6 +379,22 @@ int rw_log_find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base,
     return rc;
 }
 
+int rw_log_is_gap_before(const struct rw_segment *s, int64_t offset, bool *ret_is_gap)
+{
+    struct rw_scan scan;
+    const uint8_t *bytes;
+    bool skipped = false;
+    int64_t next = s->base;
+    int rc;
+    rw_scan_init(&scan, s->file, 0, s->size, NULL, CHUNK);
+    rw_scan_expect(&scan, s->base, INT64_MAX, false);
+    while ((rc = rw_scan_next_intact(&scan, &bytes, &skipped)) == 1 && scan.offset <= offset)
+        next = scan.offset;
+    *ret_is_gap = rc == 1 && scan.batch.base_offset > next;
+    rw_scan_deinit(&scan);
+    return rc == 1 ? RW_OK : rc;
+}
+
 int64_t rw_log_synced_mark(const struct rw_log *log, const struct rw_log_open_args *args)
 {
     return rw_max(rw_max(args->recovery_point, args->synced), rw_ranges_end(&log->manifest.damage));

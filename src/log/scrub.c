@@ -178,8 +178,9 @@ int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_
     int rc = read_batches(log, s, &scan, below, s->at + bytes);
     rw_scan_deinit(&scan);
     /* The file was cut, or the next one is gone. Else compaction has left nothing at its end. */
-    if (rc == 0 && (!is_last || log->contiguous) &&
-        rw_log_lacks(log, (struct rw_range){s->offset, end}))
+    const struct rw_range rest = {s->offset, end};
+    if (rc == 0 && (!is_last || log->contiguous || rw_log_has_damage_in(log, rest)) &&
+        rw_log_lacks(log, rest))
         rc = note_damage(s, s->at, end);
     else if (rc == 0)
         s->offset = end;

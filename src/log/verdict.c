@@ -101,6 +101,9 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
         e->is_synced_always && (v.epochs == RW_EPOCHS_UNKNOWN || has_lost_manifest(e));
     v.must_confirm_end = e->is_replica && ((e->is_compacted && has_lost_manifest(e)) ||
                                            (!e->is_contiguous && has_lost_last_segment(e)));
+    /* Compaction may have merged that segment into an earlier one, but then it admitted gaps. */
+    v.must_bound_end = e->is_served && !e->is_replica && !e->is_contiguous && e->last_base >= 0 &&
+                       has_lost_last_segment(e) && e->manifest->gaps_below <= v.sealed_below;
     v.may_checkpoint_lag =
         e->manifest_state == RW_FILE_MISSING && e->epochs_state == RW_FILE_READABLE;
     /* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in.
@@ -124,8 +127,9 @@ bool rw_verdict_keeps_batch(const struct rw_batch_evidence *e)
         return is_continued && e->is_next_intact && !e->may_be_unsynced;
     if (e->next_offset < 0)
         return e->is_last && e->claimed_end == e->known_end;
-    /* No CRC covers the next offset. If two fields contradict it, it is the one to doubt. */
-    return is_continued || e->claimed_end == e->known_end || e->count_agrees;
+    /* No CRC covers the next offset. If two fields contradict it, it is the one to doubt. The known
+     * end is not such a field: it may be the end of the next batch. */
+    return is_continued || e->count_agrees;
 }
 
 bool rw_verdict_keeps_stretch(const struct rw_stretch_evidence *e)

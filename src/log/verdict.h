@@ -67,6 +67,7 @@ struct rw_recovery_verdict {
     bool must_confirm_epochs; /* those read from batches, by the checkpoint or its checksum */
     bool may_checkpoint_lag;  /* a full disk removes the manifest, and leaves the old checkpoint */
     bool must_confirm_end;    /* nothing is left to tell a final gap from a corrupt base offset */
+    bool must_bound_end;      /* the lost segment at sealed_below limits the offsets before it */
     bool must_have_all_segments;
     bool journal_has_unsealed; /* it has all acknowledged records of segments after sealed_below */
     bool is_start_unknown;

@@ -624,6 +624,32 @@ static void a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment(void **s
     }
 }
 
+static void a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset(void **state)
+{
+    (void)state;
+    enum { LAST_KEPT = SECOND_BASE - RECORDS, LAST_LOST = END - RECORDS };
+    struct log_test t;
+    struct rw_log_range range;
+    for (int is_clean = 0; is_clean < 2; is_clean++) {
+        fill(&t, END);
+        t.config.cleanup_compact = true;
+        open_log(&t, all_synced);
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE), RW_OK);
+        log_test_close(&t, true);
+        damage(&t, "00000000000000000012.log", LOST);
+        flip(&t, LAST_KEPT, OFFSET_AT, LAST_KEPT ^ LAST_LOST);
+        for (int restart = 0; restart < 2; restart++) {
+            open_log(&t, (struct rw_log_open_args){
+                             .clean = is_clean, .recovery_point = END, .committed = END});
+            assert_int_equal(rw_log_end(t.log), END);
+            for (int offset = LAST_KEPT; offset < END; offset += RECORDS)
+                assert_int_equal(rw_log_read(t.log, offset, END, 1, true, &range), RW_E_CORRUPT);
+            log_test_close(&t, is_clean);
+        }
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -652,6 +678,7 @@ int main(void)
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
         cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
+        cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

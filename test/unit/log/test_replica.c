@@ -931,6 +931,49 @@ static void a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_o
     log_test_deinit(&r.t);
 }
 
+/* With a stride of 4, the last batch but one then claims to end where the last one does. */
+static void flip_claimed_end(struct replica *r, bool with_count)
+{
+    flip(r, BATCHES - 2, LAST_OFFSET_DELTA_AT + 3, 2);
+    if (with_count)
+        flip(r, BATCHES - 2, RW_BATCH_HEADER_SIZE - 1, 2);
+}
+
+static void open_with_two_corrupt_batches(struct replica *r, bool with_count)
+{
+    fill(r, 4);
+    log_test_close(&r->t, false);
+    flip_claimed_end(r, with_count);
+    flip(r, BATCHES - 1, LENGTH_AT - 1, 6);
+    open_replica(r, false, end_of(r));
+}
+
+static void the_synced_mark_does_not_confirm_a_batch_that_another_follows(void **state)
+{
+    (void)state;
+    struct replica r;
+    open_with_two_corrupt_batches(&r, false);
+    assert_int_equal(rw_log_end(r.t.log), (BATCHES - 3) * r.stride + RECORDS);
+    log_test_deinit(&r.t);
+}
+
+static void repairing_one_batch_does_not_hide_the_loss_of_the_next(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_scrub s = {0};
+    int rc;
+    open_with_two_corrupt_batches(&r, true);
+    assert_int_equal(rw_log_end(r.t.log), end_of(&r));
+    flip_claimed_end(&r, true);
+    while ((rc = rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20)) == 1)
+        continue;
+    assert_int_equal(rc, RW_E_CORRUPT);
+    assert_int_equal(s.damage_below, end_of(&r));
+    rw_scrub_deinit(&s);
+    log_test_deinit(&r.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -969,6 +1012,8 @@ int main(void)
         cmocka_unit_test(nor_one_whose_checksum_line_is_damaged_too),
         cmocka_unit_test(a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start),
         cmocka_unit_test(a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_offset),
+        cmocka_unit_test(repairing_one_batch_does_not_hide_the_loss_of_the_next),
+        cmocka_unit_test(the_synced_mark_does_not_confirm_a_batch_that_another_follows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

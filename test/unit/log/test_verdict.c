@@ -129,8 +129,10 @@ static void a_corrupt_batch_never_sets_an_end_that_only_one_field_states(void **
         if (!rw_verdict_keeps_batch(&e))
             continue;
         kept++;
-        assert_true(e.claimed_end == e.next_offset || e.claimed_end == e.known_end ||
-                    (e.count_agrees && e.next_offset >= 0));
+        if (e.next_offset < 0)
+            assert_true(e.is_last && e.claimed_end == e.known_end);
+        else
+            assert_true(e.claimed_end == e.next_offset || e.count_agrees);
         assert_true(e.claimed_end <= e.synced || (e.is_next_intact && !e.may_be_unsynced));
     }
     assert_true(kept > 0);
