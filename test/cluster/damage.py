@@ -73,6 +73,26 @@ def _():
     same("CORRUPT_MESSAGE", final_error(20), "the batch that no replica has")
 
 
+@scenario("a consumer does not retry corruption for as long as a repair waits for silent replicas")
+def _():
+    c = Cluster(size=4, rollway_scrub_bytes_per_second=0, broker_session_timeout_ms=120000)
+    c.create("t", [(1, 2, 3, 4)], rollway_search="off", index_interval_bytes=200)
+    write_batches(c)
+    c[1].stop()
+    overwrite(c[1], "batch1-3", 0, 1)
+    c[1].start()
+    c.settled("t")
+    c.lead("t", {0: 1})
+    for i in (2, 3, 4):
+        c[i].pause()
+    same("NOT_LEADER_OR_FOLLOWER", c[1].fetch("t", 0, 5)[0], "the first response")
+    until(lambda: c[1].fetch("t", 0, 5)[0] == "CORRUPT_MESSAGE", "the consumer retries for ever")
+    same(False, "cause=log_damaged" in c[1].log(), "the attempt to repair the batch has ended")
+    for i in (2, 3, 4):
+        c[i].resume()
+    until(lambda: c[1].fetch("t", 0, 5)[0] == "NONE", "the batch is not repaired")
+
+
 @scenario("old segments that are removed from a running leader are copied from the other replicas")
 def _():
     c = Cluster(rollway_scrub_bytes_per_second=0)

@@ -289,12 +289,20 @@ static void read_items(struct rw_fan_leg *leg)
     }
 }
 
-/* Most consumers stop at CORRUPT_MESSAGE. They should retry until a repair has been attempted. */
+/* Most consumers stop at CORRUPT_MESSAGE. They should retry until a repair has been attempted, but
+ * not for ever if the attempt does not end or finds nothing. */
 static void report_corruption(const struct rw_fetch *f, struct rw_fetch_item *item)
 {
+    enum { RETRY_MAX_US = 15000000 }; /* longer than a repair waits for one replica */
     struct rw_partition *p = item->base.partition;
+    const int64_t now_us = rw_shard_now_us(p->shard);
     rw_tell_damage(p, item->offset);
-    if (p->damage.is_untried && f->follower < 0 && !f->any_replica)
+    if (f->follower >= 0 || f->any_replica)
+        return;
+    if (!p->damage.last_met_us || now_us - p->damage.last_met_us > RETRY_MAX_US)
+        p->damage.first_met_us = now_us;
+    p->damage.last_met_us = now_us;
+    if (p->damage.is_untried && now_us - p->damage.first_met_us < RETRY_MAX_US)
         item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }
 

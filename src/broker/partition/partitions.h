@@ -146,8 +146,9 @@ struct rw_partition {
         struct rw_repair *repair; /* replica/; NULL: no damage is known or suspected */
         int64_t below;            /* the last damaged range ends there; 0: there is none */
         int64_t lacked_below; /* the end of the last damage that a candidate would have to copy */
-        bool is_untried;      /* other replicas have not been asked in this leader epoch */
-        bool is_awaited;      /* as a leader it serves nobody until the repair was tried */
+        int64_t first_met_us, last_met_us; /* by consumers, in their current series of retries */
+        bool is_untried;         /* other replicas have not been asked in this leader epoch */
+        bool is_awaited;         /* as a leader it serves nobody until the repair was tried */
         bool may_lack_producers; /* their batches lie in it, and a replica is silent */
         bool has_former;         /* log/reopen.h */
     } damage;
