@@ -624,7 +624,9 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rw_epochs_clear(&log->epochs);
     }
     rc = drop_outdated_snapshots(log, known);
-    int64_t epochs_from = log->epochs.n && has_epochs ? epochs_known : 0;
+    /* The checkpoint has no entry for deleted batches, so nothing could confirm their epochs. */
+    int64_t epochs_from =
+        rw_max(log->epochs.n && has_epochs ? epochs_known : 0, atomic_load(&log->start));
     if (args->clean && has_epochs)
         epochs_from = INT64_MAX;
     if (!rc)

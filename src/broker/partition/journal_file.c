@@ -313,18 +313,18 @@ int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_l
         /* A later epoch in the log: it was continued without this entry. */
         if (e->leader_epoch < rw_log_latest_epoch(log))
             continue;
-        if (e->offset > rw_log_end(log)) {
-            rw_diag(r->entries.env->diag, RW_WARN, "partition",
-                    "records in the journal do not continue their log and are dropped",
-                    rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("end", rw_log_end(log)),
-                    rw_kv_int("offset", e->offset));
+        if (e->offset > rw_log_end(log))
             break;
-        }
         if (e->offset == rw_log_end(log))
             rc = rw_log_append(log, e->batch, e->n, &args, &info);
         else if (e->last_offset >= rw_log_end(log) && rw_log_start(log) == rw_log_end(log))
             rc = restore_across_start(log, e, &args);
     }
+    if (rc == RW_OK && n > 0 && first[n - 1].offset >= rw_log_end(log))
+        rw_diag(r->entries.env->diag, RW_WARN, "partition",
+                "records in the journal do not continue their log and are dropped",
+                rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("end", rw_log_end(log)),
+                rw_kv_int("last_offset", first[n - 1].last_offset));
     if (rw_log_end(log) > old_end)
         rw_diag(r->entries.env->diag, RW_INFO, "partition", "records restored from the journal",
                 rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("records", rw_log_end(log) - old_end));

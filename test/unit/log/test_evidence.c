@@ -650,6 +650,19 @@ static void a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset
     }
 }
 
+/* With a higher epoch, the log would refuse the journal's batches as outdated. */
+static void the_epoch_of_a_deleted_batch_is_not_believed(void **state)
+{
+    (void)state;
+    struct log_test t;
+    fill(&t, END);
+    flip(&t, END - RECORDS, EPOCH_AT, 0x80);
+    open_log(&t, (struct rw_log_open_args){.start_offset = END, .recovery_point = END});
+    assert_int_equal(rw_log_latest_epoch(t.log), -1);
+    assert_int_equal(rw_log_emptied_epoch(t.log), 0);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -679,6 +692,7 @@ int main(void)
         cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
+        cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
