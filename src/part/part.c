@@ -106,6 +106,8 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
     if (e->role == RW_PART_LEADER && p->is_outside && p->leader_epoch >= 0)
         p->high_watermark =
             rw_max(rw_min(p->high_watermark, rw_part_mark(p, RW_MARK_DURABLE)), p->start);
+    p->has_lost |= p->has_lost_outside && !e->is_outside;
+    p->has_lost_outside &= same_epoch && e->is_outside;
     /* The last leader may have acknowledged any of its records. */
     if (e->role != p->role)
         p->acknowledged = p->end;
@@ -286,6 +288,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         RW_ASSERT(p->role == RW_PART_FOLLOWER);
         p->told_epoch = p->leader_epoch;
         p->has_hole &= p->local_start < p->end; /* the leader knows now that it has begun anew */
+        p->has_lost_outside &= p->end < e->high_watermark;
         p->high_watermark = rw_max(p->high_watermark, rw_min(e->high_watermark, p->end));
         p->everywhere = rw_max(rw_min(e->everywhere, p->end), 0);
         break;
@@ -328,7 +331,8 @@ static void lead(struct rw_part *p)
 }
 
 /* What a short log lacks is given up when no other replica has it, or an unclean election has
- * decided so. One that is no candidate is filled by the leader before anybody counts on it. */
+ * decided so. One that is no candidate is filled by the leader before anybody counts on it, unless
+ * a fetch from before the loss has made it one. So it remembers the loss until it has caught up. */
 static void review_log(struct rw_part *p)
 {
     const bool is_given_up =
@@ -338,6 +342,7 @@ static void review_log(struct rw_part *p)
      * watermark of a new leader may be too low for that. */
     const bool is_trusted = p->role != RW_PART_NONE && !p->is_doubted && !rw_part_is_short(p);
     p->was_short = (p->was_short || p->has_lost) && !is_given_up && !is_trusted;
+    p->has_lost_outside |= p->has_lost && p->is_outside && p->role == RW_PART_FOLLOWER;
     p->has_lost &= !is_given_up && !p->is_doubted;
     p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->local_start == p->end));
 }

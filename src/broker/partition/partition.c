@@ -380,7 +380,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     found.was_short |=
         kind == RW_PART_RECOVERED && p->work.has_former && found.local_start == found.end;
     /* A repair reopens the log, and that truncates an end which has become unreadable. */
-    if (kind == RW_PART_CUT && !p->part.is_outside && found.end < p->part.end)
+    if (kind == RW_PART_CUT && found.end < p->part.end)
         found.has_lost = p->work.cut.reason == RW_CUT_ANEW || p->work.cut.reason == RW_CUT_MENDING;
     /* A leader that serves consumers must not take its last stable offset back. */
     found.has_markers = kind == RW_PART_CUT && p->work.cut.reason == RW_CUT_MENDING &&

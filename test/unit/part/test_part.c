@@ -270,6 +270,27 @@ static void test_a_loss_is_remembered_until_the_replica_is_trusted_or_no_candida
     }
 }
 
+static void test_a_replica_that_is_added_for_records_that_it_has_lost_is_short(void **state)
+{
+    (void)state;
+    enum { NOTHING, PARTLY_COPIED, CAUGHT_UP, NEW_LEADER };
+    const struct rw_part_event outside = {.role = RW_PART_FOLLOWER, .is_outside = true};
+    for (int since = NOTHING; since <= NEW_LEADER; since++) {
+        struct rw_part p = restarted((struct rw_part_event){.high_watermark = 10});
+        assign(&p, outside);
+        step(&p, (struct rw_part_event){RW_PART_CUT, .end = 5, .has_lost = true});
+        assert_false(rw_part_is_short(&p));
+        if (since == PARTLY_COPIED || since == CAUGHT_UP) {
+            step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = since == CAUGHT_UP ? 20 : 19});
+            step(&p, (struct rw_part_event){RW_PART_TOLD, .high_watermark = 20});
+        }
+        if (since == NEW_LEADER)
+            assign(&p, outside);
+        assign(&p, (struct rw_part_event){.role = RW_PART_LEADER});
+        assert_int_equal(rw_part_is_short(&p), since < CAUGHT_UP);
+    }
+}
+
 static void test_a_log_is_being_filled_across_a_restart(void **state)
 {
     (void)state;
@@ -469,6 +490,7 @@ int main(void)
         cmocka_unit_test(test_random_walk),
         cmocka_unit_test(test_a_short_log_stays_so_until_nobody_counts_on_it),
         cmocka_unit_test(test_a_loss_is_remembered_until_the_replica_is_trusted_or_no_candidate),
+        cmocka_unit_test(test_a_replica_that_is_added_for_records_that_it_has_lost_is_short),
         cmocka_unit_test(test_a_log_is_being_filled_across_a_restart),
         cmocka_unit_test(test_a_candidate_is_short_while_it_is_copied_again),
         cmocka_unit_test(test_a_follower_checkpoints_only_what_it_has_synced),
