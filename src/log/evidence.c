@@ -81,7 +81,9 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
                                   .has_old_labels = l->has_old_labels,
                                   .has_lock_file = l->has_lock_file,
                                   .manifest = &log->manifest};
-    int rc = rw_log_load_manifest(log, e);
+    int rc = args->clean || log->read_only ? RW_OK : rw_log_drop_cached_manifest(log);
+    if (!rc)
+        rc = rw_log_load_manifest(log, e);
     e->was_synced_always = log->manifest.is_synced_always;
     rw_log_note_policy(log);
     if (!rc && l->has_old_labels)

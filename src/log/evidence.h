@@ -24,7 +24,8 @@ void rw_log_listing_deinit(struct rw_log_listing *listing);
 RW_MUST int rw_log_gather_evidence(const struct rw_log_listing *listing,
                                    const struct rw_log_open_args *args,
                                    struct rw_log_evidence *evidence);
-/* manifest_file.c */
+/* manifest_file.c. After a crash, the first makes the second read what is on the disk. */
+RW_MUST int rw_log_drop_cached_manifest(struct rw_log *log);
 RW_MUST int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence);
 /* torn.c. Adds what follows the batch at which the scan stands. RW_E_IO, RW_E_NOMEM. */
 RW_MUST int rw_scan_gather_evidence(const struct rw_scan *scan, struct rw_batch_evidence *evidence);

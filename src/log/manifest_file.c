@@ -8,6 +8,24 @@
 
 #include "log/checkpoint.h"
 
+/* The last process may have died before its sync, or that sync may have failed. A power failure
+ * would then bring back an older manifest, which denies what is about to be stored. */
+int rw_log_drop_cached_manifest(struct rw_log *log)
+{
+    struct rw_path path;
+    struct rw_file *f;
+    int rc = rw_path_join(&path, log->dir, RW_MANIFEST_NAME, NULL);
+    if (!rc)
+        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_READ, &f);
+    if (rc)
+        return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+    rc = f->ops->sync_data(f);
+    f->ops->advise(f, 0, 0, false);
+    log->manifest_file.is_dirty = f->ops->is_cached(f, 0, RW_MANIFEST_BYTES);
+    rw_file_close(f);
+    return rc;
+}
+
 int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence)
 {
     struct rw_manifest_file *file = &log->manifest_file;
@@ -23,7 +41,7 @@ int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence)
         evidence->manifest_state = slots > 0 ? RW_FILE_READABLE : RW_FILE_CORRUPT;
     evidence->has_bad_slot = slots == 1;
     file->exists = slots > 0 && bytes.n >= RW_MANIFEST_BYTES;
-    file->is_dirty = !file->exists;
+    file->is_dirty |= !file->exists;
     rw_buf_deinit(&bytes);
     return rc == RW_E_NOT_FOUND || rc == RW_E_TOO_BIG ? RW_OK : rc;
 }

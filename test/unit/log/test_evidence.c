@@ -663,6 +663,35 @@ static void the_epoch_of_a_deleted_batch_is_not_believed(void **state)
     log_test_deinit(&t);
 }
 
+/* The process dies at each step of a flush that cannot write the epoch checkpoint. The next one
+ * syncs the batch, and then the power fails. */
+static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
+{
+    (void)state;
+    struct log_test t;
+    bool was_cut = true;
+    for (uint64_t i = 0; was_cut; i++) {
+        fill(&t, END - RECORDS);
+        open_log(&t, (struct rw_log_open_args){.recovery_point = END - RECORDS});
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        assert_int_equal(produce(&t, 8, 0, (struct rw_append_args){.leader_epoch = 1}), RW_OK);
+        rw_sim_disk_set_capacity(t.disk, 1);
+        rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){.cut_at = 1 + i / 16});
+        was_cut = rw_log_flush_now(t.log, NULL) != RW_OK;
+        (void)rw_log_close(t.log, false);
+        rw_sim_disk_revive(t.disk);
+        rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){0});
+        open_log(&t, (struct rw_log_open_args){.recovery_point = END - RECORDS});
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        const int64_t end = rw_log_end(t.log);
+        log_test_power_cut(&t, i);
+        open_log(&t, (struct rw_log_open_args){.recovery_point = END - RECORDS, .synced = end});
+        assert_int_equal(rw_log_end(t.log), end);
+        assert_int_equal(rw_log_latest_epoch(t.log), end == END);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -693,6 +722,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
+        cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
