@@ -17,7 +17,7 @@ struct step {
 
 void rw_follower_init(struct rw_following *f)
 {
-    *f = (struct rw_following){.source = -1, .leaders_start = RW_START_UNKNOWN};
+    *f = (struct rw_following){.source = -1, .served_epoch = -1, .leaders_start = RW_START_UNKNOWN};
 }
 
 static void enter(const struct step *s, enum rw_follower_state state,
@@ -67,6 +67,13 @@ static void take_assignment(const struct step *s)
     f->is_adding = s->event->is_adding;
 }
 
+/* A new leader may itself have lost records that this log has. Such a leader serves no fetch. */
+static bool may_replace_corrupt_log(const struct step *s)
+{
+    return s->facts->must_not_fetch ||
+           (s->facts->has_stepped_back && s->f->served_epoch == s->part->leader_epoch);
+}
+
 /* A compacted log must be filled by one leader: another may have dropped the tombstones of keys
  * that the first has sent. A candidate whose disk was emptied waits until it sees a sign of that.
  */
@@ -82,7 +89,7 @@ static void consider_beginning_anew(const struct step *s)
     }
     f->begins_anew |=
         p->is_filling && s->facts->compacts && f->source >= 0 && f->source != p->leader;
-    f->begins_anew |= p->has_hole && p->local_start < p->end && s->facts->has_stepped_back;
+    f->begins_anew |= p->has_hole && p->local_start < p->end && may_replace_corrupt_log(s);
     f->begins_anew &= p->end > 0;
 }
 
@@ -373,6 +380,12 @@ static void reset(struct rw_following *f)
     f->fetch_from = 0;
 }
 
+static void note_fetch_response(const struct step *s)
+{
+    s->out->has_news = s->part->has_hole && s->f->served_epoch != s->part->leader_epoch;
+    s->f->served_epoch = s->part->leader_epoch;
+}
+
 static void take_event(const struct step *s)
 {
     struct rw_following *f = s->f;
@@ -403,13 +416,16 @@ static void take_event(const struct step *s)
         s->out->has_news = true;
         break;
     case RW_FOLLOWER_CONTINUED:
+        note_fetch_response(s);
         f->leaders_start = RW_START_UNKNOWN;
         enter(s, RW_FOLLOWER_TAKING, RW_FOLLOWER_TAKE_POSITIONS);
         break;
     case RW_FOLLOWER_DIVERGED:
+        note_fetch_response(s);
         cut_at_divergence(s);
         break;
     case RW_FOLLOWER_OUT_OF_RANGE:
+        note_fetch_response(s);
         begin_at_leaders_start(s);
         break;
     case RW_FOLLOWER_FAILED:

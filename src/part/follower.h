@@ -49,6 +49,7 @@ struct rw_following {
     enum rw_follower_state state;
     int failures;          /* in a row */
     int32_t source;        /* the leader that has filled its log so far; -1: not known */
+    int32_t served_epoch;  /* the last leader epoch in which a fetch was served; -1: none */
     bool is_refilled;      /* from empty, and it has not been in sync since */
     bool is_adding;        /* a reassignment is bringing it in */
     bool begins_anew;      /* what its log has is to go before it fetches */
@@ -111,6 +112,7 @@ struct rw_follower_facts {
     bool is_disk_full;
     bool needs_seed;       /* from the bucket */
     bool has_stepped_back; /* with a hole: the controller does not count on it */
+    bool must_not_fetch;   /* with a hole: a fetch could get it into the ISR */
     /* With DIVERGED and OUT_OF_RANGE: elections since its latest epoch. */
     bool missed_unclean_election;
     bool missed_election_with_unheard; /* which could not compare all replicas */

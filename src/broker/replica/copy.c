@@ -8,6 +8,7 @@
 #include "broker/partition/lack_of_room.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
+#include "meta/apache.h"
 #include "wire/error.h"
 
 /* One event, and those that its actions bring at once. */
@@ -44,9 +45,13 @@ static bool has_stepped_back(const struct rw_partition *p)
     return at >= 0 && p->part.is_outside && rw_directory_is_lost(m, at);
 }
 
-/* Without an epoch a fetch is not checked for divergence, so it must not get into the ISR first. */
+/* Without an epoch a fetch is not checked for divergence. And an Apache Kafka leader also adds a
+ * replica that has stepped back. */
 static bool would_join_unchecked(const struct rw_partition *p)
 {
+    if (has_stepped_back(p) &&
+        rw_meta_is_apache(rw_meta_broker(&p->shard->view->meta, p->part.leader)))
+        return true;
     return rw_partition_latest_epoch(p) < 0 && (p->part.is_doubted || p->part.is_outside);
 }
 
@@ -72,8 +77,8 @@ static struct rw_follower_facts gather_facts(const struct rw_replica *r,
         .is_streamed = rw_stream_has(r),
         .is_disk_full = rw_partition_lacks_room(p),
         .needs_seed = looks && rw_tier_needs_seed(p),
-        .has_stepped_back =
-            looks && p->part.has_hole && (has_stepped_back(p) || would_join_unchecked(p)),
+        .has_stepped_back = looks && p->part.has_hole && has_stepped_back(p),
+        .must_not_fetch = looks && p->part.has_hole && would_join_unchecked(p),
         .missed_unclean_election = m && m->unclean_epoch > epoch,
         .missed_election_with_unheard = m && m->unheard_epoch > 0 && m->unheard_epoch > epoch};
 }

@@ -208,8 +208,28 @@ static void test_a_candidate_keeps_a_log_that_may_miss_tombstones(void **state)
     part.is_outside = true;
     assert_int_equal(reason_after(RW_FOLLOWER_POSITIONS_TAKEN), RW_CUT_TOMBSTONES);
     assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_NONE);
-    facts.has_stepped_back = true;
+    facts.must_not_fetch = true;
     assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_ANEW);
+}
+
+static void test_a_corrupt_log_is_kept_until_the_new_leader_serves(void **state)
+{
+    (void)state;
+    const enum rw_follower_event_kind responses[] = {RW_FOLLOWER_CONTINUED, RW_FOLLOWER_DIVERGED,
+                                                     RW_FOLLOWER_OUT_OF_RANGE};
+    for (size_t i = 0; i < sizeof(responses) / sizeof(*responses); i++) {
+        begin_in(RW_FOLLOWER_FETCHING);
+        step(RW_FOLLOWER_CONTINUED);
+        part.leader_epoch++;
+        step(RW_FOLLOWER_RESET);
+        part.has_hole = part.is_outside = facts.has_stepped_back = true;
+        assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+        step(RW_FOLLOWER_FAILED);
+        assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_NONE);
+        step(responses[i]);
+        assert_true(out.has_news);
+        assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_ANEW);
+    }
 }
 
 static void test_a_compacted_log_is_filled_by_one_leader(void **state)
@@ -259,7 +279,7 @@ static void test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again(vo
     assert_int_equal(step(RW_FOLLOWER_POSITIONS_TAKEN), RW_FOLLOWER_APPEND);
     facts.is_in_sync = false;
     assert_int_equal(step(RW_FOLLOWER_POSITIONS_TAKEN), RW_FOLLOWER_NOTE_HOLE);
-    part.has_hole = part.is_outside = facts.has_stepped_back = true;
+    part.has_hole = part.is_outside = facts.must_not_fetch = true;
     assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_ANEW);
 }
 
@@ -275,6 +295,7 @@ int main(void)
         cmocka_unit_test(test_it_begins_at_the_leaders_start),
         cmocka_unit_test(test_a_member_of_the_isr_never_discards_its_log),
         cmocka_unit_test(test_a_candidate_keeps_a_log_that_may_miss_tombstones),
+        cmocka_unit_test(test_a_corrupt_log_is_kept_until_the_new_leader_serves),
         cmocka_unit_test(test_a_compacted_log_is_filled_by_one_leader),
         cmocka_unit_test(test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader),
         cmocka_unit_test(test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again),
