@@ -85,7 +85,12 @@ void rw_isr_assign(struct rw_isr *isr, const struct rw_isr *next, bool same_epoc
                                              .end = -1,
                                              .caught_up_ms = now_ms,
                                              .goal = INT64_MAX};
+        /* A replica whose log has failed would otherwise be added and removed without end. One that
+         * works fetches again when it sees its removal, which may be before this leader does. */
+        if (f->in_sync && !told.in_sync && told.is_doubted && f->is_fetch_used)
+            f->keeps_up = false;
         f->in_sync = told.in_sync;
+        f->is_doubted = told.is_doubted;
         if (told.live_epoch > f->broker_epoch && f->broker_epoch >= 0) /* it has been restarted */
             f->pace = (struct rw_pace){0};
         f->live_epoch = told.live_epoch;
@@ -115,6 +120,7 @@ void rw_isr_appended(struct rw_isr *isr, int64_t old_end, int64_t now_ms)
  * times in a round trip. */
 void rw_isr_fetched(struct rw_part_follower *f, int64_t leader_end, int64_t now_ms)
 {
+    f->is_fetch_used = false;
     const bool has_reached = f->end >= leader_end || f->end >= f->goal;
     if (has_reached) {
         const int64_t as_of_ms = f->end >= leader_end ? now_ms : f->goal_ms;
@@ -134,6 +140,7 @@ void rw_isr_fetched(struct rw_part_follower *f, int64_t leader_end, int64_t now_
 static void propose(struct rw_part_follower *f, bool is_member)
 {
     f->proposed = is_member;
+    f->is_fetch_used |= is_member && !f->in_sync;
     f->proposed_epoch = f->broker_epoch;
 }
 

@@ -34,10 +34,12 @@ struct rw_part_follower {
     /* From the metadata. */
     int32_t id;
     bool in_sync;
+    bool is_doubted;    /* the controller has it as a last known replica */
     int64_t live_epoch; /* of its registration; -1: it is fenced, stops, or is unknown */
     /* From its fetches in this leader epoch. */
     bool proposed;          /* member of the proposal */
     bool keeps_up;          /* it has reached the leader's end lately */
+    bool is_fetch_used;     /* it has not fetched since it was proposed for joining */
     int64_t broker_epoch;   /* that it named */
     int64_t copy_number;    /* likewise; it grows when the follower begins its log anew */
     int64_t proposed_epoch; /* that it had named when it was proposed */

@@ -88,6 +88,7 @@ static int list_followers(const struct rw_replicas *rs, const struct rw_meta_par
             isr->followers[isr->n_followers++] = (struct rw_part_follower){
                 .id = id,
                 .in_sync = rw_meta_has_id(m->isr, m->n_isr, id),
+                .is_doubted = rw_meta_has_id(m->last_known, m->n_last_known, id),
                 .live_epoch = rw_meta_is_active(b) && !rw_directory_is_lost(m, i) ? b->epoch : -1};
     }
     return RW_OK;

@@ -11,6 +11,7 @@ enum { LAG_MS = 30000, EPOCH_OF_BROKERS = 7 };
 static struct rw_part p;
 static struct rw_part_follower rooms[2][2];
 static int64_t now_ms;
+static bool is_three_doubted;
 
 static void step(struct rw_part_event e)
 {
@@ -23,7 +24,10 @@ static void assign(int32_t leader_epoch, int32_t partition_epoch, bool two, bool
 {
     struct rw_part_follower *room = rooms[p.isr.followers == rooms[0]];
     room[0] = (struct rw_part_follower){.id = 2, .in_sync = two, .live_epoch = EPOCH_OF_BROKERS};
-    room[1] = (struct rw_part_follower){.id = 3, .in_sync = three, .live_epoch = EPOCH_OF_BROKERS};
+    room[1] = (struct rw_part_follower){.id = 3,
+                                        .in_sync = three,
+                                        .is_doubted = is_three_doubted && !three,
+                                        .live_epoch = EPOCH_OF_BROKERS};
     const struct rw_isr isr = {
         .followers = room, .n_followers = 2, .partition_epoch = partition_epoch};
     step((struct rw_part_event){RW_PART_ASSIGNED, .role = RW_PART_LEADER, .leader = 1,
@@ -32,6 +36,7 @@ static void assign(int32_t leader_epoch, int32_t partition_epoch, bool two, bool
 
 static void begin(bool two, bool three)
 {
+    is_three_doubted = false;
     rw_part_init(&p);
     step((struct rw_part_event){RW_PART_POLICY, .durable_policy = true, .in_sync_min = 2});
     step((struct rw_part_event){RW_PART_RECOVERED, .first_unstable = INT64_MAX});
@@ -116,6 +121,23 @@ static void test_a_proposed_follower_is_waited_for_whatever_becomes_of_the_reque
     assert_int_equal(p.high_watermark, 0);
     step((struct rw_part_event){.kind = RW_PART_PROPOSAL_REFUSED});
     assert_int_equal(p.high_watermark, 10);
+}
+
+static void test_a_failed_follower_is_not_added_twice_for_one_fetch(void **state)
+{
+    (void)state;
+    for (int has_fetched_again = 0; has_fetched_again < 2; has_fetched_again++) {
+        begin(false, false);
+        is_three_doubted = true;
+        fetch(3, 0);
+        assign(0, 1, false, true);
+        if (has_fetched_again) /* it has seen its removal before the leader has */
+            fetch(3, 0);
+        assign(0, 2, false, false);
+        assert_int_equal(p.isr.proposal, has_fetched_again ? RW_PROPOSAL_DUE : RW_PROPOSAL_NONE);
+        fetch(3, 0);
+        assert_int_equal(p.isr.proposal, RW_PROPOSAL_DUE);
+    }
 }
 
 static void test_who_may_not_join(void **state)
@@ -222,6 +244,7 @@ int main(void)
         cmocka_unit_test(test_nothing_is_committed_with_too_few_in_sync),
         cmocka_unit_test(test_a_follower_is_waited_for_until_the_controller_has_let_it_go),
         cmocka_unit_test(test_a_proposed_follower_is_waited_for_whatever_becomes_of_the_request),
+        cmocka_unit_test(test_a_failed_follower_is_not_added_twice_for_one_fetch),
         cmocka_unit_test(test_who_may_not_join),
         cmocka_unit_test(test_a_follower_joins_only_without_what_was_deleted),
         cmocka_unit_test(test_a_late_fetch_does_not_take_a_followers_start_back),
