@@ -384,19 +384,22 @@ def _():
     assert content(c[1]).startswith(whole), "it accepted a write before the repair"
 
 
-@scenario("a repair goes on although the log was closed while a replica was silent")
+@scenario("a log is not closed as idle while its repair waits for a slow replica")
 def _():
     c = Cluster(rollway_log_idle_ms=200)
-    c.create("t", [(1, 2)], index_interval_bytes=200)
-    write_batches(c)
+    c.create("t", [(1, 2)], segment_bytes=1024)
+    for value in numbered("x" * 600, 4):
+        c.write("t", [value])
     c[1].stop()
-    overwrite(c[1], "batch0-3", 0, 1)
+    lost = c[1].segments("t")[1]
+    os.remove(lost)
     c[1].start()
     c[2].pause()
     c[1].says("found damage in a log")
-    time.sleep(1.5)  # for the log to be closed
+    time.sleep(1.5)  # an idle log would be closed by now
     c[2].resume()
-    c[1].says("repaired damage with the batches of another replica")
+    until(lambda: os.path.exists(lost), "the segment is not repaired")
+    assert "could not mend a log" not in c[1].log()
 
 
 @scenario("a leader with damage resigns when it cannot connect to its in-sync follower", long=True)

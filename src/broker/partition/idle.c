@@ -61,8 +61,8 @@ static bool has_waiters(const struct rw_partition *p)
 static bool may_rest(const struct rw_partition *p)
 {
     return p->files.state == RW_FILES_OPEN && !rw_partitions_disk_full(p->shard) && !p->used &&
-           !has_waiters(p) && !rw_journal_has_member(p) && !rw_log_state(p->log) &&
-           !rw_partition_log_error(p);
+           !p->damage.holds_log && !has_waiters(p) && !rw_journal_has_member(p) &&
+           !rw_log_state(p->log) && !rw_partition_log_error(p);
 }
 
 bool rw_partition_rest(struct rw_partition *p)

@@ -147,6 +147,7 @@ struct rw_partition {
         int64_t below;            /* the last damaged range ends there; 0: there is none */
         int64_t lacked_below; /* the end of the last damage that a candidate would have to copy */
         int64_t first_met_us, last_met_us; /* by consumers, in their current series of retries */
+        bool holds_log;          /* an attempt is running, and refers to the open log's segments */
         bool is_untried;         /* other replicas have not been asked in this leader epoch */
         bool is_awaited;         /* as a leader it serves nobody until the repair was tried */
         bool may_lack_producers; /* their batches lie in it, and a replica is silent */

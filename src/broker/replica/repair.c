@@ -42,6 +42,8 @@ static void end_attempt(struct rw_repair *r)
     rw_list_remove(&r->for_log.link);
     rw_repair_end_stretch(r);
     rw_scrub_deinit(&r->scrub);
+    if (r->partition)
+        r->partition->damage.holds_log = false;
     r->is_void = false;
     r->ended_us = rw_shard_now_us(r->shard);
     if (!r->is_running)
@@ -70,6 +72,7 @@ void rw_repair_forget(struct rw_partition *p)
         return;
     p->damage.repair = NULL;
     p->damage.below = p->damage.lacked_below = 0;
+    p->damage.holds_log = false;
     p->damage.is_untried = p->damage.is_awaited = p->damage.may_lack_producers = false;
     r->partition = NULL;
     rw_list_remove(&r->queue);
@@ -304,6 +307,7 @@ static void begin_attempt(struct rw_repair *r)
 {
     const struct rw_part *part = &r->partition->part;
     const int64_t suspect = r->suspect;
+    r->partition->damage.holds_log = true;
     r->start = part->local_start;
     r->leader_epoch = part->leader_epoch;
     if (rw_log_has_lost_segment(r->partition->log)) {
