@@ -148,6 +148,18 @@ static int has_earlier_segment(void *arg, const char *name)
     return rw_name_ends(name, RW_SUFFIX_LOG) && strcmp(name, arg) < 0;
 }
 
+static int has_later_segment(void *arg, const char *name)
+{
+    return rw_name_ends(name, RW_SUFFIX_LOG) && strcmp(name, arg) > 0;
+}
+
+static bool has_damage_from(const struct rw_sim_history *h, int64_t offset)
+{
+    while (offset < h->end && !h->entries[offset].is_damaged)
+        offset++;
+    return offset < h->end;
+}
+
 bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t from, uint64_t to)
 {
     struct rw_vfs *vfs = rw_sim_disk_vfs(n->volume.disk);
@@ -183,6 +195,11 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
         hit.from = rw_min(hit.from, b.base_offset);
         hit.below = rw_max(hit.below, rw_batch_last_offset(&b) + 1);
     }
+    /* If that next batch is lost already, a lone broker has no evidence left, and can only warn. */
+    const bool is_offset_of_last_batch = to > file.n && to < UINT64_MAX;
+    if (is_alone && is_offset_of_last_batch && has_damage_from(h, hit.below) &&
+        vfs->ops->list(vfs, dir.s, has_later_segment, name.s))
+        return false;
     for (int64_t offset = hit.from; is_alone && offset < hit.below; offset++)
         h->entries[offset].is_damaged = true;
     h->corrupted |= (unsigned)(hit.from < hit.below) << (unsigned)n->id;

@@ -9,6 +9,7 @@
 #include "log/missing.h"
 
 #include "base/order.h"
+#include "log/recover_segment.h"
 #include "log/state.h"
 
 /* ---- keeping the manifest true ---- */
@@ -80,6 +81,19 @@ void rw_log_report_missing(struct rw_log *log, struct rw_range range)
         rw_log_note_unread_producers(log, range.from);
 }
 
+/* Only the lost batches could have shown a corrupt offset. A replica is copied again, but this is
+ * the last copy of a batch that is almost certainly right, so it stays. */
+static void report_unconfirmed_offset(struct rw_log *log, const struct rw_segment *s)
+{
+    bool follows_gap = false;
+    const int rc = rw_log_is_gap_before(s, s->found_end - 1, &follows_gap);
+    if (rc || follows_gap)
+        rw_diag(log->env->diag, RW_WARN, "log",
+                "cannot confirm the offsets of the last batch before the missing records",
+                rw_kv_str("dir", log->dir), rw_kv_int("below", s->found_end),
+                rw_kv_code("result", rc));
+}
+
 void rw_log_look_for_missing_segments(struct rw_log *log)
 {
     struct rw_manifest *m = &log->manifest;
@@ -90,6 +104,8 @@ void rw_log_look_for_missing_segments(struct rw_log *log)
         const struct rw_range between = {log->segments[i]->found_end, log->segments[i + 1]->base};
         if (between.below > start && rw_log_lacks(log, between)) {
             log->segments[i]->times_trusted = true; /* its newest records are not there to tell */
+            if (!log->is_replica && !log->contiguous && !rw_log_has_damage_in(log, between))
+                report_unconfirmed_offset(log, log->segments[i]);
             rw_log_report_missing(log, between);
         } else {
             log->manifest_file.is_dirty |= rw_ranges_add(&m->gaps, between);

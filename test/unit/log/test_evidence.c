@@ -692,6 +692,38 @@ static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
     }
 }
 
+static int unconfirmed_warnings;
+
+static void count_unconfirmed(struct rw_diag *d, const struct rw_diag_line *line)
+{
+    (void)d;
+    unconfirmed_warnings += strstr(line->msg, "cannot confirm the offsets") != NULL;
+}
+
+static void a_single_broker_warns_of_a_gap_before_missing_records(void **state)
+{
+    (void)state;
+    struct rw_diag diag = {.write = count_unconfirmed, .min_level = RW_WARN};
+    struct log_test t;
+    struct rw_path path;
+    for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
+        fill(&t, END);
+        t.config.cleanup_compact = true;
+        open_log(&t, all_synced);
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE), RW_OK);
+        log_test_close(&t, true);
+        assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+        rw_sim_disk_shorten(t.disk, path.s, (uint64_t)t.config.segment_bytes / PER_SEGMENT);
+        if (is_flipped)
+            flip(&t, 0, OFFSET_AT, 4);
+        unconfirmed_warnings = 0;
+        t.env.diag = &diag;
+        open_log(&t, all_synced);
+        assert_int_equal(unconfirmed_warnings, is_flipped);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -723,6 +755,7 @@ int main(void)
         cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
+        cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
