@@ -160,9 +160,28 @@ static const char *why_object_stays(const struct rw_sim_object *o, const struct 
     return NULL;
 }
 
+/* A follower gets rows only from its leader, which has none for its active segment, and an idle
+ * leader does not roll. Nobody waits meanwhile: the leader serves those offsets, and the follower
+ * would list the bucket if it were elected. */
+static bool awaits_leaders_roll(int node, const struct rw_partition *p)
+{
+    const struct rw_sim_history *h = rw_sim_history_known(p->topic_id, p->index);
+    const struct rw_partition *leader =
+        h && p->part.role == RW_PART_FOLLOWER ? rw_sim_replica_at(p->part.leader, h) : NULL;
+    const struct rw_part_follower *known = leader ? rw_isr_follower(&leader->part.isr, node) : NULL;
+    const int64_t from = rw_cold_rows_reach(p->rows, p->part.start);
+    if (!known || known->hole_below < p->part.local_start || leader->part.local_start > from ||
+        rw_cold_rows_end(leader->rows) > from)
+        return false;
+    for (int64_t at = from; at < p->part.local_start; at++)
+        if (!is_in_bucket(h, at, &(struct rw_cold_name){0}))
+            return false;
+    return true;
+}
+
 static const char *why_replica_waits(int node, const struct rw_partition *p)
 {
-    if (rw_partition_lacks_rows(p))
+    if (rw_partition_lacks_rows(p) && !awaits_leaders_roll(node, p))
         return BECAUSE("%s-%d has a hole in its rows on node %d", p->topic, p->index, node);
     for (size_t i = rw_cold_rows_seek(p->rows, p->part.start);
          p->part.role == RW_PART_LEADER && i < rw_cold_rows_count(p->rows); i++)

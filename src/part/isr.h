@@ -47,6 +47,7 @@ struct rw_part_follower {
     int64_t caught_up_ms;   /* when it last had all that the leader had */
     int64_t goal, goal_ms;  /* the leader's end at an earlier fetch, and when that was */
     struct rw_pace pace;
+    int64_t hole_below; /* from ColdObjects: it may be unable to serve lower offsets */
 };
 
 enum rw_proposal {

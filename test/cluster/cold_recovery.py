@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """A recovery destroys nothing: copies, take-overs, wrong prefixes, missing objects, clean stops."""
 
 import concurrent.futures
@@ -13,6 +13,7 @@ from kit import (
     values,
 )
 from kit.bucket import Bucket
+from kit.clients import Reader
 from kit.kwire import crc32c
 from kit.requests import OF_BROKER, SET
 
@@ -22,6 +23,7 @@ TAILS = "rollway.cold.lag.ms=50"
 TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "segment_bytes": 1024}
 LOCAL_START = -4
 NOT_FOUND = 5
+NOT_LEADER = 6
 
 
 def broker_of(bucket, *more, **how):
@@ -413,6 +415,37 @@ def _():
     health_says(c, "from 1 to below 2 .*cold_missing")
     fill(c, 3)
     until(lambda: len(c[2].segments("t")) == 1, "the follower keeps its segments")
+
+
+@scenario("a consumer in the rack of a follower that lacks rows is served by the leader")
+def _():
+    def preferred():
+        return c[1].fetch_row("t", rack_id="r2")["preferred_read_replica"]
+
+    bucket = Bucket()
+    selector = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"
+    c = cluster_of(bucket, selector, start=False)
+    c[2].keys |= {"broker.rack": "r2", "log.local.retention.bytes": 1}
+    c.start()
+    c.create("t", [(1, 2)], remote_storage_enable="true", segment_bytes=1024)
+    made = [os.urandom(400).hex() for _ in range(3)]
+    for value in made:
+        c.write("t", [value])
+    until(lambda: len(c[2].segments("t")) == 1, "the follower keeps its segments")
+    with bucket.spoiled((403, {}, b"")):
+        for node in c[1], c[2]:
+            node.stop()
+            os.remove(node.data + "/t-0/rollway-cold-rows")
+        c[1].start()
+        c[2].start()
+        c.settled("t")
+        c.lead("t", {0: 1})
+        same(NOT_LEADER, c[2].fetch_row("t", rack_id="r2")["error_code"], "the follower's response")
+        until(lambda: preferred() == -1, "the leader redirects to the follower")
+        reader = Reader(c, "t", client_rack="r2")
+        until(lambda: len(reader.seen) == len(made), "the consumer waits")
+        reader.finish()
+    until(lambda: preferred() == 2, "the follower has its rows, and still gets no consumers")
 
 
 @scenario("a search waits for rows that are being found again, also right after a restore")

@@ -42,12 +42,13 @@ static void rows_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
 {
     const struct rw_cold_objects_request *in = fan->req->in;
     const struct rw_partition *p = i->partition;
-    const struct rw_part_follower *f = rw_isr_follower(&p->part.isr, in->replica_id);
+    struct rw_part_follower *f = rw_isr_follower(&p->part.isr, in->replica_id);
     struct rows_item *item = item_of(i);
     if (!f) {
         i->error = RW_KERR_UNKNOWN_LEADER_EPOCH;
         return;
     }
+    f->hole_below = item->in->hole_below;
     item->rows = rw_cold_rows_ref(p->rows);
     item->out->edition = (int64_t)p->part.leader_epoch << 32 | p->cold.edition;
     item->out->stamp = rw_tier_stamp(p);

@@ -3,6 +3,7 @@
  * has the offset; the consumer goes there, and comes back to the leader at any error.
  */
 #include "broker/api/fetch.h"
+#include "broker/partition/cold.h"
 
 #define RACK_AWARE "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
@@ -31,7 +32,7 @@ static int32_t nearer_replica(const struct rw_partition *p, const char *rack, in
     for (int32_t i = 0; i < isr->n_followers; i++) {
         const struct rw_part_follower *o = &isr->followers[i];
         if (o->in_sync && offset >= p->part.start && offset >= o->start && offset <= o->end &&
-            is_in_rack(p->shard, o->id, rack))
+            offset >= o->hole_below && is_in_rack(p->shard, o->id, rack))
             return o->id;
     }
     return -1;
@@ -45,7 +46,8 @@ static bool follower_serves(const struct rw_partition *p, const struct rw_fetch_
         rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
     return p->part.role == RW_PART_FOLLOWER && m &&
            rw_meta_has_id(m->isr, m->n_isr, rw_config_broker(p->shard->config)->node_id) &&
-           item->last_epoch < 0 && item->offset >= p->part.start && item->offset <= p->part.end;
+           item->last_epoch < 0 && item->offset >= p->part.start && item->offset <= p->part.end &&
+           item->offset >= rw_partition_hole_below(p);
 }
 
 void rw_fetch_choose_replica(const struct rw_fetch *f, struct rw_fetch_item *item)

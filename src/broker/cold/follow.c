@@ -192,12 +192,14 @@ static void add_question(struct rw_cold_ask *ask, struct rw_tier *t)
     t->told.own_edition = p->cold.edition;
     t->ask = ask;
     t->ask_epoch = p->part.leader_epoch;
-    ask->questions[ask->request.n_partitions++] = (question){.topic_id = p->topic_id,
-                                                             .partition_index = p->index,
-                                                             .leader_epoch = p->part.leader_epoch,
-                                                             .edition = t->told.edition,
-                                                             .rows_end = t->told.end,
-                                                             .begins_anew = begins_anew};
+    ask->questions[ask->request.n_partitions++] =
+        (question){.topic_id = p->topic_id,
+                   .partition_index = p->index,
+                   .leader_epoch = p->part.leader_epoch,
+                   .edition = t->told.edition,
+                   .rows_end = t->told.end,
+                   .begins_anew = begins_anew,
+                   .hole_below = rw_partition_hole_below(p)};
 }
 
 static void ask_leader(struct rw_cold_shard *home, struct rw_cold_ask *ask, int32_t leader)

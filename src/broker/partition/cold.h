@@ -60,6 +60,12 @@ static inline bool rw_partition_lacks_rows(const struct rw_partition *p)
     return rw_cold_rows_reach(p->rows, p->part.start) < p->part.local_start;
 }
 
+/* It can serve the offsets from this one on. 0: it lacks no rows. */
+static inline int64_t rw_partition_hole_below(const struct rw_partition *p)
+{
+    return rw_partition_lacks_rows(p) ? p->part.local_start : 0;
+}
+
 /* Adds rows, in the place of those that it has for their offsets. RW_E_NOMEM. */
 RW_MUST int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_row *rows, size_t n);
 /* Forgets what its rows have from `end` on, and the rows that the start has passed. */
