@@ -1,6 +1,6 @@
 /* What a replica notices of damage that no CRC of Kafka's formats covers, and what it must not take
  * for damage. */
-#include "log_test.h"
+#include "replica_test.h"
 
 #include <stdio.h>
 
@@ -13,168 +13,6 @@
 #include "log/scrub.h"
 #include "log/splice.h"
 #include "sim/disk.h"
-
-enum {
-    BATCHES = 9,
-    PER_SEGMENT = 3,
-    RECORDS = 2,
-    LENGTH_AT = 8,
-    EPOCH_AT = 12,
-    LAST_OFFSET_DELTA_AT = 23,
-    MAX_TIMESTAMP_AT = 35,
-    PRODUCER_ID_AT = 43
-};
-
-struct replica {
-    struct log_test t;
-    int64_t stride; /* from one base offset to the next: above RECORDS, as after a compaction */
-    size_t batch_bytes;
-};
-
-static int32_t epoch_of(int batch)
-{
-    return 1 + batch / 2;
-}
-
-static int64_t end_of(const struct replica *r)
-{
-    return (BATCHES - 1) * r->stride + RECORDS;
-}
-
-static void open_replica(struct replica *r, bool clean, int64_t recovery_point)
-{
-    const struct rw_log_open_args args = {
-        .clean = clean, .recovery_point = recovery_point, .is_replica = true};
-    assert_int_equal(rw_log_open(&r->t.env, r->t.dir, &r->t.config, &args, &r->t.log), RW_OK);
-}
-
-static void copy_batch(struct replica *r, int64_t offset, int32_t epoch)
-{
-    struct rw_buf b = {0};
-    struct rw_append_info info;
-    log_test_batch(&b, RECORDS, 1000, 20);
-    rw_batch_set_base_offset(b.p, offset);
-    rw_batch_set_leader_epoch(b.p, epoch);
-    r->batch_bytes = b.n;
-    r->t.config.segment_bytes = (int64_t)(PER_SEGMENT * b.n);
-    rw_log_configure(r->t.log, &r->t.config);
-    assert_int_equal(rw_log_append(r->t.log, b.p, b.n, &(struct rw_append_args){0}, &info), RW_OK);
-    rw_buf_deinit(&b);
-}
-
-static void fill(struct replica *r, int64_t stride)
-{
-    log_test_init_sim(&r->t, 1, false);
-    r->stride = stride;
-    r->t.config.flush_messages = 1;
-    r->t.config.cleanup_compact = stride > RECORDS;
-    open_replica(r, false, 0);
-    for (int i = 0; i < BATCHES; i++)
-        copy_batch(r, i * stride, epoch_of(i));
-    assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
-}
-
-/* A segment begins where the one before it ends. */
-static struct rw_path segment_of(const struct replica *r, int batch)
-{
-    const int first = batch / PER_SEGMENT * PER_SEGMENT;
-    const int64_t base = first ? (first - 1) * r->stride + RECORDS : 0;
-    struct rw_path path;
-    assert_int_equal(rw_path_of(&path, r->t.dir, base, RW_SUFFIX_LOG, NULL), RW_OK);
-    return path;
-}
-
-static void flip(struct replica *r, int batch, size_t at, int bit)
-{
-    at += (size_t)(batch % PER_SEGMENT) * r->batch_bytes;
-    assert_int_equal(rw_sim_disk_rot(r->t.disk, segment_of(r, batch).s, at, (uint8_t)(1 << bit)),
-                     RW_OK);
-}
-
-/* Returns how many batches a reader gets before the end or damage. Each must be the next one. */
-static int read_batches(struct replica *r)
-{
-    uint8_t bytes[1024];
-    struct rw_log_range range;
-    int n = 0;
-    for (int64_t offset = 0; offset < rw_log_end(r->t.log);) {
-        if (rw_log_read(r->t.log, offset, INT64_MAX, sizeof(bytes), true, &range))
-            break;
-        size_t got;
-        assert_int_equal(rw_file_read_at(range.file, range.at, bytes, range.n, &got), RW_OK);
-        rw_log_range_release(&range);
-        struct rw_batch b;
-        for (size_t at = 0; at < got; at += rw_batch_size(&b), n++) {
-            assert_int_equal(rw_batch_check(bytes + at, got - at, &b), RW_OK);
-            assert_int_equal(b.base_offset, n * r->stride);
-            assert_int_equal(b.leader_epoch, epoch_of(n));
-            offset = rw_batch_last_offset(&b) + 1;
-        }
-    }
-    return n;
-}
-
-/* Adds the next batch of another replica to those that it has given, and tries them. */
-static int offer(struct replica *r, const struct rw_scrub *s, struct rw_buf *given, int64_t offset)
-{
-    struct rw_buf b = {0};
-    int64_t next;
-    log_test_batch(&b, RECORDS, offset % r->stride ? 999 : 1000, 20);
-    rw_batch_set_base_offset(b.p, offset);
-    rw_batch_set_leader_epoch(b.p, epoch_of((int)(offset / r->stride)));
-    rw_buf_add(given, b.p, b.n);
-    rw_buf_deinit(&b);
-    const int rc = rw_scrub_patch(r->t.log, s, rw_slice(given->p, given->n), &next);
-    assert_true(rc != RW_E_SHORT || next == offset + RECORDS);
-    return rc;
-}
-
-static void a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size(void **state)
-{
-    (void)state;
-    struct replica r;
-    struct rw_scrub s = {0};
-    struct rw_buf given = {0};
-    fill(&r, 10);
-    flip(&r, 1, PRODUCER_ID_AT, 0);
-    assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
-    assert_int_equal(offer(&r, &s, &given, 4), RW_E_RANGE);
-    rw_buf_clear(&given);
-    assert_int_equal(offer(&r, &s, &given, 10), RW_OK); /* it has the CRC of the damaged one */
-    rw_buf_clear(&given);
-    flip(&r, 1, 16, 0); /* now the header tells nothing */
-    flip(&r, 1, 17, 0);
-    assert_int_equal(offer(&r, &s, &given, 4), RW_E_SHORT);
-    assert_int_equal(offer(&r, &s, &given, 10), RW_E_RANGE);
-    rw_buf_clear(&given);
-    assert_int_equal(offer(&r, &s, &given, 10), RW_E_SHORT);
-    assert_int_equal(offer(&r, &s, &given, 20), RW_OK);
-    assert_int_equal(read_batches(&r), BATCHES);
-    rw_buf_deinit(&given);
-    rw_scrub_deinit(&s);
-    log_test_deinit(&r.t);
-}
-
-static void a_patch_goes_beyond_an_intact_batch_whose_offsets_the_next_one_claims(void **state)
-{
-    (void)state;
-    struct replica r;
-    struct rw_scrub s = {0};
-    struct rw_buf given = {0};
-    fill(&r, 5);
-    flip(&r, 4, LENGTH_AT - 1, 2); /* its offset, 20, becomes 16 */
-    int rc = 1;
-    while (rc == 1)
-        rc = rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20);
-    assert_int_equal(rc, RW_E_CORRUPT);
-    assert_int_equal(s.damage_bytes, 2 * r.batch_bytes);
-    assert_int_equal(offer(&r, &s, &given, 15), RW_E_SHORT);
-    assert_int_equal(offer(&r, &s, &given, 20), RW_OK);
-    assert_int_equal(read_batches(&r), BATCHES);
-    rw_buf_deinit(&given);
-    rw_scrub_deinit(&s);
-    log_test_deinit(&r.t);
-}
 
 static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
 {
@@ -916,75 +754,15 @@ static void a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start(void
     log_test_deinit(&r.t);
 }
 
-/* A replica that has compacted less would respond with a batch from the gap. */
-static void a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_offset(void **state)
-{
-    (void)state;
-    struct replica r;
-    struct rw_scrub s = {0};
-    fill(&r, 10);
-    flip(&r, 1, LENGTH_AT - 1, 7);
-    assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
-    assert_int_equal(s.offset, RECORDS);
-    assert_int_equal(rw_scrub_claimed_offset(r.t.log, &s), r.stride);
-    rw_scrub_deinit(&s);
-    log_test_deinit(&r.t);
-}
-
-/* With a stride of 4, the last batch but one then claims to end where the last one does. */
-static void flip_claimed_end(struct replica *r, bool with_count)
-{
-    flip(r, BATCHES - 2, LAST_OFFSET_DELTA_AT + 3, 2);
-    if (with_count)
-        flip(r, BATCHES - 2, RW_BATCH_HEADER_SIZE - 1, 2);
-}
-
-static void open_with_two_corrupt_batches(struct replica *r, bool with_count)
-{
-    fill(r, 4);
-    log_test_close(&r->t, false);
-    flip_claimed_end(r, with_count);
-    flip(r, BATCHES - 1, LENGTH_AT - 1, 6);
-    open_replica(r, false, end_of(r));
-}
-
-static void the_synced_mark_does_not_confirm_a_batch_that_another_follows(void **state)
-{
-    (void)state;
-    struct replica r;
-    open_with_two_corrupt_batches(&r, false);
-    assert_int_equal(rw_log_end(r.t.log), (BATCHES - 3) * r.stride + RECORDS);
-    log_test_deinit(&r.t);
-}
-
-static void repairing_one_batch_does_not_hide_the_loss_of_the_next(void **state)
-{
-    (void)state;
-    struct replica r;
-    struct rw_scrub s = {0};
-    int rc;
-    open_with_two_corrupt_batches(&r, true);
-    assert_int_equal(rw_log_end(r.t.log), end_of(&r));
-    flip_claimed_end(&r, true);
-    while ((rc = rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20)) == 1)
-        continue;
-    assert_int_equal(rc, RW_E_CORRUPT);
-    assert_int_equal(s.damage_below, end_of(&r));
-    rw_scrub_deinit(&s);
-    log_test_deinit(&r.t);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_patch_goes_beyond_an_intact_batch_whose_offsets_the_next_one_claims),
         cmocka_unit_test(a_wrong_epoch_is_corrected_or_cut_and_never_read),
         cmocka_unit_test(a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space),
         cmocka_unit_test(a_wrong_epoch_is_corrected_at_the_first_read_after_a_full_disk),
         cmocka_unit_test(a_wrong_epoch_is_corrected_after_a_crash_has_undone_a_trim),
         cmocka_unit_test(a_wrong_epoch_does_not_get_into_the_cache_after_a_crash),
         cmocka_unit_test(a_wrong_offset_is_never_read),
-        cmocka_unit_test(a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size),
         cmocka_unit_test(a_damaged_last_batch_does_not_move_the_end),
         cmocka_unit_test(producers_are_not_read_from_a_damaged_batch_in_silence),
         cmocka_unit_test(a_damaged_timestamp_makes_no_segment_old),
@@ -1011,9 +789,6 @@ int main(void)
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
         cmocka_unit_test(nor_one_whose_checksum_line_is_damaged_too),
         cmocka_unit_test(a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start),
-        cmocka_unit_test(a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_offset),
-        cmocka_unit_test(repairing_one_batch_does_not_hide_the_loss_of_the_next),
-        cmocka_unit_test(the_synced_mark_does_not_confirm_a_batch_that_another_follows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
