@@ -11,6 +11,8 @@ from kit.txn_requests import Producer
 SETTINGS = ["rollway.diag.format=json", "super.users=User:admin;User:ann"]
 SETTINGS += [f"rollway.http.{routes}=on" for routes in ("search", "ingest", "rpc")]
 
+SECRET = "zq7secret4711"  # too long to occur in a random id or path
+
 
 class Audited(Secured):
     def __init__(self, *settings):
@@ -49,7 +51,7 @@ def _():
     flush = ("flush.ms", SET, "1")
     c.alter(OF_TOPIC, "t", flush, validate_only=True)
     c.alter(OF_TOPIC, "t", flush, ("retention.ms", DELETE, None))
-    c.alter(OF_BROKER, "1", ("ssl.key.password", SET, "zq7"))
+    c.alter(OF_BROKER, "1", ("ssl.key.password", SET, SECRET))
     b.has_told(
         "ann | changed | IncrementalAlterConfigs | topic | t | "
         "flush.ms=1 retention.ms is deleted",
@@ -60,7 +62,7 @@ def _():
     remove_acl(c, "allow bob read topic t")
     told = "ann | changed | %s | acl | User:bob | " + rule
     b.has_told(told % "CreateAcls", told % "DeleteAcls")
-    user = {"name": "eve", "mechanism": 1, "iterations": 4096, "salt": b"zq7"}
+    user = {"name": "eve", "mechanism": 1, "iterations": 4096, "salt": SECRET.encode()}
     c.ask("AlterUserScramCredentials", 0, upsertions=[{**user, "salted_password": bytes(32)}])
     set_quota(c, {"user": None}, producer_byte_rate=1e9)
     b.has_told(
@@ -78,7 +80,7 @@ def _():
     b.has_told("ann | changed | DeleteTopics | topic | t",
                "ann | not changed | DeleteTopics | topic | x?y",
                "ann | changed | CreateTopics | topic | auto | at its first use")
-    assert "zq7" not in b.log()
+    assert SECRET not in b.log()
 
 
 @scenario("no change is left out, but a consumer's commits and one user's refusals are bounded")
@@ -162,12 +164,12 @@ def _():
     reset = call("AdminService/ResetOffsets", {"group": "g", "topic": "t", "to": {"offset": 0}})
     same(["bob | changed | OffsetCommit | g"], reset)
     same(["bob | changed | DeleteGroups | g"], call("AdminService/DeleteGroup", {"group": "g"}))
-    user = call("AdminService/SetUser", {"user": "eve", "password": "zq7"})
+    user = call("AdminService/SetUser", {"user": "eve", "password": SECRET})
     same(["bob | changed | AlterUserScramCredentials | eve"] * 2, user)
     same("/rollway.v1.AdminService/SetUser", b.all_lines()[-1]["client"])
     b.send("logs", "a line", basic("bob"))
     b.has_told("bob | changed | CreateTopics | topic | logs | at its first use")
-    assert "zq7" not in b.log()
+    assert SECRET not in b.log()
 
 
 @scenario("the topic is made, searched, written up to a stop, and made again after its deletion")
