@@ -47,7 +47,7 @@ static bool follower_serves(const struct rw_partition *p, const struct rw_fetch_
     return p->part.role == RW_PART_FOLLOWER && m &&
            rw_meta_has_id(m->isr, m->n_isr, rw_config_broker(p->shard->config)->node_id) &&
            item->last_epoch < 0 && item->offset >= p->part.start && item->offset <= p->part.end &&
-           item->offset >= rw_partition_hole_below(p);
+           (item->offset >= p->part.local_start || !rw_partition_lacks_rows(p));
 }
 
 void rw_fetch_choose_replica(const struct rw_fetch *f, struct rw_fetch_item *item)
