@@ -347,8 +347,16 @@ static bool file_has(struct rw_file *file, uint64_t at, const uint8_t *p, size_t
     return true;
 }
 
+/* The corruption may be in the CRC or in the bytes that it covers. Either identifies the batch. */
+static bool file_has_batch(struct rw_file *file, uint64_t at, const uint8_t *p, size_t n)
+{
+    const size_t covered_at = AT_CRC + sizeof(uint32_t);
+    return file_has(file, at + AT_CRC, p + AT_CRC, sizeof(uint32_t)) ||
+           file_has(file, at + covered_at, p + covered_at, n - covered_at);
+}
+
 /* A patch must change something. The damage begins with an intact batch if the next one claims its
- * offsets, so the patch goes on to the first batch that differs, as long as the CRCs match. */
+ * offsets, so the patch goes on to the first batch that differs, if the file has each of them. */
 static bool find_partial_patch(const struct rw_scrub *s, bool denies_gaps, struct rw_slice batches,
                                size_t *ret_bytes, int64_t *ret_next)
 {
@@ -360,7 +368,7 @@ static bool find_partial_patch(const struct rw_scrub *s, bool denies_gaps, struc
         const uint8_t *p = batches.p + n;
         if (rw_batch_check(p, batches.n - n, &b) || n + rw_batch_size(&b) > s->damage_bytes ||
             b.base_offset < next || rw_batch_last_offset(&b) >= s->damage_below ||
-            !file_has(file, s->at + n + AT_CRC, p + AT_CRC, sizeof(uint32_t)))
+            !file_has_batch(file, s->at + n, p, rw_batch_size(&b)))
             return false;
         changes = (denies_gaps && b.base_offset > next) ||
                   !file_has(file, s->at + n, p, rw_batch_size(&b));
@@ -372,8 +380,8 @@ static bool find_partial_patch(const struct rw_scrub *s, bool denies_gaps, struc
     return true;
 }
 
-/* Where there are gaps, the first damaged header tells more than the size does. With its CRC it is
- * the very batch, whatever follows; with neither its CRC nor its offset it is another. */
+/* Where there are gaps, the first corrupt batch tells more than the size does. If it is the offered
+ * batch, what follows does not matter. If it is not, and has another offset, they do not fit. */
 static int compare_first(const struct rw_scrub *s, bool denies_gaps, struct rw_slice batches,
                          int measured, size_t *bytes, int64_t *next)
 {
@@ -383,7 +391,7 @@ static int compare_first(const struct rw_scrub *s, bool denies_gaps, struct rw_s
     const int rc = rw_file_read_at(s->segment->file, s->at, header, sizeof(header), &got);
     if (rc || got < sizeof(header) || rw_batch_check(batches.p, batches.n, &b))
         return rc ? rc : measured;
-    if (rw_load_be32(header + AT_CRC) != b.crc)
+    if (!file_has_batch(s->segment->file, s->at, batches.p, rw_batch_size(&b)))
         return header[AT_MAGIC] == RW_BATCH_MAGIC && (int64_t)rw_load_be64(header) != b.base_offset
                    ? RW_E_RANGE
                    : measured;

@@ -13,6 +13,7 @@ enum {
     RECORDS = 2,
     LENGTH_AT = 8,
     EPOCH_AT = 12,
+    CRC_AT = 17,
     LAST_OFFSET_DELTA_AT = 23,
     MAX_TIMESTAMP_AT = 35,
     PRODUCER_ID_AT = 43

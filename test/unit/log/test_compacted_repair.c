@@ -15,12 +15,32 @@ static void a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_si
     assert_int_equal(offer(&r, &s, &given, 10), RW_OK); /* it has the CRC of the damaged one */
     rw_buf_clear(&given);
     flip(&r, 1, 16, 0); /* now the header tells nothing */
-    flip(&r, 1, 17, 0);
+    flip(&r, 1, CRC_AT, 0);
+    flip(&r, 1, PRODUCER_ID_AT, 0);
     assert_int_equal(offer(&r, &s, &given, 4), RW_E_SHORT);
     assert_int_equal(offer(&r, &s, &given, 10), RW_E_RANGE);
     rw_buf_clear(&given);
     assert_int_equal(offer(&r, &s, &given, 10), RW_E_SHORT);
     assert_int_equal(offer(&r, &s, &given, 20), RW_OK);
+    assert_int_equal(read_batches(&r), BATCHES);
+    rw_buf_deinit(&given);
+    rw_scrub_deinit(&s);
+    log_test_deinit(&r.t);
+}
+
+/* The other replica may have lost the batches that follow. */
+static void a_batch_with_a_corrupt_crc_is_identified_by_its_contents(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_scrub s = {0};
+    struct rw_buf given = {0};
+    fill(&r, 10);
+    flip(&r, 1, CRC_AT, 0);
+    assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
+    assert_int_equal(offer(&r, &s, &given, 4), RW_E_RANGE);
+    rw_buf_clear(&given);
+    assert_int_equal(offer(&r, &s, &given, 10), RW_OK);
     assert_int_equal(read_batches(&r), BATCHES);
     rw_buf_deinit(&given);
     rw_scrub_deinit(&s);
@@ -110,6 +130,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size),
+        cmocka_unit_test(a_batch_with_a_corrupt_crc_is_identified_by_its_contents),
         cmocka_unit_test(a_patch_goes_beyond_an_intact_batch_whose_offsets_the_next_one_claims),
         cmocka_unit_test(a_batch_with_a_corrupt_offset_after_a_gap_is_requested_by_its_true_offset),
         cmocka_unit_test(the_synced_mark_does_not_confirm_a_batch_that_another_follows),
