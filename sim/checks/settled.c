@@ -31,7 +31,7 @@ static const char *why_replica_unsettled(const struct rw_sim_history *h,
     if ((part->offline) || part->leader_epoch != m->leader_epoch)
         return BECAUSE("%s on node %d is %s", h->name, node,
                        (part->offline) ? "offline" : "in an old epoch");
-    if (p->damage.repair || p->damage.has_former)
+    if (p->damage.repair || part->has_hole || p->damage.has_former)
         return BECAUSE("%s on node %d is not repaired, or keeps its former copy", h->name, node);
     if (part->end != part->high_watermark || part->end < h->end ||
         rw_part_last_stable(part) != part->end)
