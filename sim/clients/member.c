@@ -3,7 +3,7 @@
 #include "base/map.h"
 #include "sim/clients/work.h"
 
-enum { GENERATIONS = 1024, SESSION_MS = 1000 };
+enum { GENERATIONS = 1024, SESSION_MS = 1000, REMOVALS_MAX = 5 };
 
 /* Hashes of member ids; 0: nobody. */
 static uint64_t owners[GENERATIONS][RW_SIM_PARTITIONS];
@@ -34,6 +34,7 @@ static bool is_accepted(struct rw_sim_member *m, int16_t error)
 {
     if (error == RW_KERR_UNKNOWN_MEMBER_ID || error == RW_KERR_FENCED_MEMBER_EPOCH)
         m->id = RW_STR_LIT("");
+    m->n_removals += error == RW_KERR_UNKNOWN_MEMBER_ID;
     if (error && !rw_kerr_retriable(error))
         take_partitions(m, 0, 0);
     return !error;
@@ -67,11 +68,19 @@ static bool sync_group(struct rw_sim_client *c, struct rw_sim_member *m, int nod
     return true;
 }
 
+/* A member sends no heartbeat during a transaction. With distant brokers and slow disks, that can
+ * take longer than the timeouts, and two members would displace each other for ever. So one that
+ * keeps being removed gets longer timeouts, as it would from its operator. */
+static int32_t session_timeout_ms(const struct rw_sim_member *m)
+{
+    return SESSION_MS * (rw_sim_has(RW_SIM_FAR) && m->n_removals >= REMOVALS_MAX ? 4 : 1);
+}
+
 static bool join_group(struct rw_sim_client *c, struct rw_sim_member *m, int node)
 {
     struct rw_join_group_request request = {.group_id = rw_str(m->group),
-                                            .session_timeout_ms = SESSION_MS,
-                                            .rebalance_timeout_ms = SESSION_MS / 2,
+                                            .session_timeout_ms = session_timeout_ms(m),
+                                            .rebalance_timeout_ms = session_timeout_ms(m) / 2,
                                             .member_id = m->id,
                                             .group_instance_id = RW_STR_NULL,
                                             .protocol_type = RW_STR_LIT("sets"),

@@ -92,9 +92,10 @@ void rw_sim_register_schemas(struct rw_sim_client *c);
 struct rw_sim_member {
     const char *group;
     struct rw_str id;
-    int32_t generation; /* or member epoch; 0: it has to join */
-    unsigned owned;     /* a bit for each partition of RW_SIM_SOURCE */
-    unsigned n_changes; /* of `owned`, and of what it may have lost and got back */
+    int32_t generation;  /* or member epoch; 0: it has to join */
+    unsigned owned;      /* a bit for each partition of RW_SIM_SOURCE */
+    unsigned n_changes;  /* of `owned`, and of what it may have lost and got back */
+    unsigned n_removals; /* how often the coordinator did not know it any more */
 };
 
 void rw_sim_members_begin(void);
