@@ -536,14 +536,23 @@ def _():
         is_reported(c, c[2], "log_failed")
 
 
-@scenario("a leader whose repair hangs in a sync resigns, although nobody writes", long=True)
+@scenario("a leader whose repair hangs in a sync resigns, although other reads succeed", long=True)
 def _():
+    def has_resigned():
+        with open(c[1].first_segment("t"), "rb") as f:  # only reads from the disk are timed
+            os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        c[1].fetch("t", 0, 15)
+        return c.partitions("t")[0].leader in (2, 3)
+
     c = Cluster(rollway_search_default="off")
     c.create("t", [(1, 2, 3)])
     written = write_batches(c)
+    for large in numbered("x" * 500_000, 4):
+        c.write("t", [large])
+        written.append(large)
     with ailing(c[1], SYNCS, HANG, [c[1].first_segment("t")]):
         overwrite(c[1], "batch2-3", 0, 1)
-        until(lambda: c.partitions("t")[0].leader in (2, 3), "it stays the leader")
+        until(has_resigned, "it stays the leader")
         same(written, values(c.read("t")))
 
 

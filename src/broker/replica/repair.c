@@ -96,8 +96,6 @@ static void work_done(struct rw_partition_job *job)
 {
     struct rw_repair *r = RW_CONTAINER(job, struct rw_repair, job);
     struct rw_partition *p = job->partition;
-    if (r->is_job_timed)
-        rw_fitness_read_ends(p);
     if (r->partition && rw_log_state(p->log))
         rw_partition_failed(p, rw_log_state(p->log));
     r->has_job = false;
@@ -133,9 +131,9 @@ void rw_repair_run(struct rw_repair *r, void (*work)(struct rw_repair *, struct 
         then(r);
     } else {
         r->has_job = true;
-        r->is_job_timed = p->part.role == RW_PART_LEADER;
-        if (r->is_job_timed)
-            rw_fitness_read_begins(p);
+        r->job_ms = 0;
+        if (p->replica)
+            rw_watch_add(p->replica);
         rw_partition_run(p, RW_JOB_READ, &r->job, run_work, work_done);
     }
 }

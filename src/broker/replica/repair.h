@@ -105,9 +105,9 @@ struct rw_repair {
     struct rw_partition_job job;
     void (*work)(struct rw_repair *r, struct rw_log *log);
     void (*then)(struct rw_repair *r);
+    int32_t job_ms; /* how long the job has been running; counted by watch.c */
     bool has_job;
-    bool is_job_timed; /* consumers wait for a leader's repair, so it resigns if the job hangs */
-    bool is_void;      /* the attempt ends with the job */
+    bool is_void; /* the attempt ends with the job */
     int code;
 
     /* One stretch. */

@@ -20,6 +20,7 @@
 #include "broker/connection/conn.h"
 #include "broker/health/troubles.h"
 #include "broker/partition/appends.h"
+#include "broker/replica/repair.h"
 #include "meta/apache.h"
 #include "meta/levels.h"
 #include "part/pace.h"
@@ -106,6 +107,19 @@ static bool look_at_files(struct rw_replica *r)
     if (f->read_ms >= READ_MAX_MS)
         rw_fitness_ail(r, RW_AILMENT_UNREADABLE);
     return waits || is_closing || f->read_ms > 0; /* nobody tells when a closing log is wanted */
+}
+
+/* Consumers wait for a leader's repair, however well its other reads go. */
+static bool look_at_repair(struct rw_replica *r)
+{
+    struct rw_repair *repair = r->partition->damage.repair;
+    if (!repair || !repair->has_job)
+        return false;
+    repair->job_ms = count_look(repair->job_ms, true);
+    if (repair->job_ms >= READ_MAX_MS &&
+        (r->fitness.ailment || r->partition->part.role == RW_PART_LEADER))
+        rw_fitness_ail(r, RW_AILMENT_UNREADABLE);
+    return true;
 }
 
 /* ---- a leader and its followers ---- */
@@ -287,6 +301,7 @@ static bool look_at_replica(struct rw_replica *r)
     if (!part->offline) {
         goes_on |= look_at_sync(r);
         goes_on |= look_at_files(r);
+        goes_on |= look_at_repair(r);
     }
     if (!rw_partition_error(r->partition) && part->isr.n_followers > 0)
         goes_on |= look_at_set(r);
