@@ -17,7 +17,8 @@ struct step {
 
 void rw_follower_init(struct rw_following *f)
 {
-    *f = (struct rw_following){.source = -1, .served_epoch = -1, .leaders_start = RW_START_UNKNOWN};
+    *f = (struct rw_following){
+        .source = -1, .fetched_epoch = -1, .served_epoch = -1, .leaders_start = RW_START_UNKNOWN};
 }
 
 static void enter(const struct step *s, enum rw_follower_state state,
@@ -93,6 +94,12 @@ static void consider_beginning_anew(const struct step *s)
     f->begins_anew &= p->end > 0;
 }
 
+/* A candidate's log is counted on, and any fetch may have made this replica a candidate. */
+static bool is_counted_on(const struct step *s)
+{
+    return !s->part->is_outside || s->f->fetched_epoch == s->part->leader_epoch;
+}
+
 /* If not, it begins what has to come first. */
 static bool make_ready(const struct step *s)
 {
@@ -104,7 +111,7 @@ static bool make_ready(const struct step *s)
     }
     consider_beginning_anew(s);
     if (s->f->begins_anew)
-        begin_anew(s, 0, RW_CUT_ANEW);
+        begin_anew(s, 0, s->part->has_hole || is_counted_on(s) ? RW_CUT_ANEW : RW_CUT_TOMBSTONES);
     else if (s->facts->needs_seed)
         s->out->action = RW_FOLLOWER_TAKE_SEED;
     return s->out->action == RW_FOLLOWER_NOTHING;
@@ -114,10 +121,12 @@ static void prepare_fetch(const struct step *s)
 {
     if (!make_ready(s))
         return;
-    if (is_all_durable(s->part))
-        s->out->action = RW_FOLLOWER_FETCH;
-    else
+    if (!is_all_durable(s->part)) {
         enter(s, RW_FOLLOWER_SYNCING, RW_FOLLOWER_AWAIT_SYNC);
+        return;
+    }
+    s->f->fetched_epoch = s->part->leader_epoch;
+    s->out->action = RW_FOLLOWER_FETCH;
 }
 
 /* ---- in a stream ---- */

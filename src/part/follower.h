@@ -49,6 +49,7 @@ struct rw_following {
     enum rw_follower_state state;
     int failures;          /* in a row */
     int32_t source;        /* the leader that has filled its log so far; -1: not known */
+    int32_t fetched_epoch; /* the last leader epoch in which it has fetched; -1: none */
     int32_t served_epoch;  /* the last leader epoch in which a fetch was served; -1: none */
     bool is_refilled;      /* from empty, and it has not been in sync since */
     bool is_adding;        /* a reassignment is bringing it in */

@@ -15,7 +15,7 @@ enum rw_cut_reason {
     RW_CUT_IN_BUCKET,
     /* The leader will send them again. */
     RW_CUT_TOMBSTONES, /* it may have missed some */
-    RW_CUT_ANEW,       /* the same, known before a fetch; or the log cannot be mended in place */
+    RW_CUT_ANEW,       /* the same, but others may count on it; or it cannot be mended in place */
     /* No intact record goes. */
     RW_CUT_PUT_OFF, /* it notes on disk that it must be copied anew */
     RW_CUT_MENDING,

@@ -245,7 +245,9 @@ static void test_a_compacted_log_is_filled_by_one_leader(void **state)
     part.end = 10;
     assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_NONE);
     part.leader = 2;
-    assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_ANEW);
+    part.leader_epoch++;
+    /* RW_CUT_ANEW counts as a loss, for which it would leave the ISR right after joining. */
+    assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_TOMBSTONES);
 }
 
 /* The second leader may have dropped the tombstones of keys that the first has sent. */
