@@ -31,6 +31,9 @@ static const char *why_replica_unsettled(const struct rw_sim_history *h,
     if ((part->offline) || part->leader_epoch != m->leader_epoch)
         return BECAUSE("%s on node %d is %s", h->name, node,
                        (part->offline) ? "offline" : "in an old epoch");
+    /* The job may have changed the files, and the replica learns that only when it ends. */
+    if (p->files.state == RW_FILES_OPENING || p->files.state == RW_FILES_CUTTING)
+        return BECAUSE("%s on node %d is being opened or truncated", h->name, node);
     if (p->damage.repair || part->has_hole || p->damage.has_former)
         return BECAUSE("%s on node %d is not repaired, or keeps its former copy", h->name, node);
     if (part->end != part->high_watermark || part->end < h->end ||
