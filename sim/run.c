@@ -66,21 +66,28 @@ static void tend_nodes(int but)
         rw_sim_node(id)->is_tended = id != but;
 }
 
-static bool may_have_damage(void)
+/* The scrubber pauses for 10 s after a round, and for longer if it had to open several logs of one
+ * shard: about 10 s for each on a node with six shards. */
+static int64_t time_to_scrub_us(void)
 {
     const struct rw_sim_node *n = rw_sim_plan.odd_node ? rw_sim_node(rw_sim_plan.odd_node) : NULL;
+    const bool has_bad_disk = n && n->has_bad_disk;
+    const bool has_rot = has_bad_disk && rw_sim_disk_has_rot(n->volume.disk);
+    if (has_rot && rw_sim_has(RW_SIM_SCRUBBING))
+        return 5 * SCRUB_US;
     /* Compaction takes a wrong epoch along into its new file. */
-    return rw_sim_has_decay() ||
-           (n && n->has_bad_disk &&
-            (rw_sim_has(RW_SIM_CUT_FILES) || rw_sim_has(RW_SIM_LOST_FOLDERS) ||
-             rw_sim_has(RW_SIM_WRONG_HEADERS) || rw_sim_disk_has_rot(n->volume.disk)));
+    const bool may_have_damage =
+        rw_sim_has_decay() || has_rot ||
+        (has_bad_disk && (rw_sim_has(RW_SIM_CUT_FILES) || rw_sim_has(RW_SIM_LOST_FOLDERS) ||
+                          rw_sim_has(RW_SIM_WRONG_HEADERS)));
+    return may_have_damage ? SCRUB_US : 0;
 }
 
 static void settle_cluster(void)
 {
     await(rw_sim_why_unsettled);
     /* Damage that nobody reads may stay, so the audit decides. */
-    for (int64_t waited_us = 0; may_have_damage() && waited_us < SCRUB_US; waited_us += LOOK_US)
+    for (int64_t waited_us = 0; waited_us < time_to_scrub_us(); waited_us += LOOK_US)
         rw_sim_world_run(LOOK_US);
     await(rw_sim_why_unsettled);
     rw_sim_check_settled();
