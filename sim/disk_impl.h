@@ -10,7 +10,7 @@
 #define SIM_SECTOR     512
 #define SIM_BLOCK      4096
 #define SIM_INODE_COST 512
-#define SIM_ROTS_MAX   16
+#define SIM_ROTS_MAX   64
 
 /* A change of a file's content that no sync has covered yet. */
 struct sim_change {
