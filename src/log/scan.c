@@ -388,6 +388,13 @@ static bool plausible(const struct rw_scan *s, const uint8_t *p)
     return offset >= s->offset && offset < s->below;
 }
 
+/* The current batch is the last and ends too early, but would not with one bit flipped. */
+static bool would_end_file(const struct rw_scan *s)
+{
+    return s->next == s->limit && s->offset < s->known_end &&
+           would_fit(&s->batch, s->known_end - s->batch.last_offset_delta - 1, s->known_end);
+}
+
 /* RW_OK: an intact batch starts there, and is the next one. It needs no confirmation if its offset
  * is the expected one, and then a wrong one behind it does not count against it. */
 static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expected)
@@ -407,7 +414,8 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
     rc = rw_scan_check(s, &p);
     s->has_batch = false;
     /* Among gaps any offset may be true, but one that leaves none to the damage is suspect. */
-    if (!rc && !is_expected && (contiguous || offset == lowest || at == s->doubted_at))
+    if (!rc && !is_expected &&
+        (contiguous || offset == lowest || at == s->doubted_at || would_end_file(s)))
         rc = confirm_offset(s, at, &s->batch);
     if (rc)
         return rc;

@@ -14,7 +14,7 @@
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
 /* The lowest byte of each field. */
-enum { OFFSET_AT = 7, EPOCH_AT = 15, ATTRIBUTES_AT = 22, LAST_OFFSET_DELTA_AT = 26 };
+enum { OFFSET_AT = 7, EPOCH_AT = 15, MAGIC_AT = 16, ATTRIBUTES_AT = 22, LAST_OFFSET_DELTA_AT = 26 };
 
 /* The last two are for the manifest only. */
 enum fate { INTACT, LOST, CORRUPT, FIRST_SLOT_CORRUPT, SECOND_SLOT_CORRUPT, FATES };
@@ -724,6 +724,37 @@ static void a_single_broker_warns_of_a_gap_before_missing_records(void **state)
     }
 }
 
+static void a_last_batch_after_corruption_must_not_end_one_flip_short(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_ranges found;
+    struct rw_log_range range;
+    struct rw_buf batch = {0};
+    struct rw_append_info info;
+    create(&t);
+    t.config.cleanup_compact = true;
+    log_test_close(&t, true);
+    open_log(&t, (struct rw_log_open_args){0});
+    log_test_producer_batch(&batch, -1, -1, -1, RECORDS, 20);
+    for (const int64_t *base = (const int64_t[]){0, 8, 20, 24, -1}; *base >= 0; base++) {
+        rw_store_be64(batch.p, (uint64_t)*base);
+        assert_int_equal(
+            rw_log_append(t.log, batch.p, batch.n, &(struct rw_append_args){.now_ms = 1000}, &info),
+            RW_OK);
+    }
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    flip(&t, RECORDS, MAGIC_AT, 1);      /* of the batch at 8 */
+    flip(&t, 2 * RECORDS, OFFSET_AT, 4); /* 20 becomes 16 */
+    open_log(&t, (struct rw_log_open_args){.synced = 28});
+    assert_int_equal(rw_log_read(t.log, 16, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
+    rw_log_damage(t.log, &found);
+    assert_true(rw_ranges_contain(&found, (struct rw_range){8, 24}));
+    rw_buf_deinit(&batch);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -756,6 +787,7 @@ int main(void)
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
+        cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
