@@ -529,7 +529,8 @@ static void check_leader_now(struct rw_partition *p)
 {
     struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
     n->volume.reads = RW_SIM_AS_WRITTEN;
-    if (p->part.role == RW_PART_LEADER)
+    /* The scripts of sim/stalls keep no history. */
+    if (p->part.role == RW_PART_LEADER && rw_sim_history_known(p->topic_id, p->index))
         check_replica(n, p);
     n->volume.reads = RW_SIM_AS_PROCESS;
 }

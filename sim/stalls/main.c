@@ -217,6 +217,41 @@ static void logs_miss_their_scrub(struct rw_sim_node *n)
     RW_SIM_CHECK(!rw_sim_disk_has_rot(n->volume.disk), "node %d has not scrubbed its log", n->id);
 }
 
+/* ---- a topic does not inherit the checkpoints of a deleted one ---- */
+
+static void stop_cleanly(struct rw_sim_node *n)
+{
+    rw_sim_node_stop(n);
+    rw_sim_world_run(REPLACED_US);
+    RW_SIM_CHECK(!n->process.is_alive, "node %d does not stop", n->id);
+}
+
+/* Returns as soon as the node has the first partition of the topic. */
+static const struct rw_partition *start_with(struct rw_sim_node *n, struct rw_uuid topic_id)
+{
+    const struct rw_partition *p = NULL;
+    rw_sim_event_in(&n->start, 0);
+    for (int64_t us = 0; !p; us += 10) {
+        RW_SIM_CHECK(us < REPLACED_US, "node %d does not start", n->id);
+        rw_sim_world_run(10);
+        for (int i = 0; !p && i < n->n_shards; i++)
+            if (n->shards[i] && n->shards[i]->partitions)
+                p = rw_partition_find(n->shards[i], topic_id, 0);
+    }
+    return p;
+}
+
+static void topic_is_replaced(struct rw_sim_node *n)
+{
+    stop_cleanly(n);
+    const struct rw_uuid topic_id = rw_rig_replace_topic();
+    const struct rw_partition *p = start_with(n, topic_id);
+    RW_SIM_CHECK(p->found.high_watermark <= 0, "node %d has the old high watermark", n->id);
+    stop_cleanly(n);
+    RW_SIM_CHECK(!rw_part_is_short(&start_with(n, topic_id)->part), "node %d reports a loss",
+                 n->id);
+}
+
 static const struct script {
     const char *name;
     void (*run)(struct rw_sim_node *victim);
@@ -242,7 +277,8 @@ static const struct script {
                {"a move from a leader that vanishes", rw_moves_from_a_vanished_leader, true},
                {"a move whose controller vanishes", rw_moves_without_their_controller, true},
                {"the schema registry is isolated", registry_is_isolated, false},
-               {"logs are offline at their turn to be scrubbed", logs_miss_their_scrub, true}};
+               {"logs are offline at their turn to be scrubbed", logs_miss_their_scrub, true},
+               {"a topic is replaced while a node is down", topic_is_replaced, true}};
 
 int main(int argc, char **argv)
 {

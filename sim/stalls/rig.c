@@ -25,7 +25,7 @@ static struct rig {
 
 /* ---- clients ---- */
 
-static void make_topic(struct rw_sim_client *c)
+static void make_topic_at(struct rw_sim_client *c, int broker)
 {
     int32_t ids[] = {1, 2, 3, 1, 2};
     struct rw_create_topics_request_assignment places[RW_RIG_BROKERS];
@@ -45,9 +45,35 @@ static void make_topic(struct rw_sim_client *c)
     const struct rw_create_topics_request request = {
         .n_topics = 1, .topics = &topic, .timeout_ms = 30000};
     const struct rw_create_topics_response *r =
-        rw_sim_call(c, 1, RW_API_CREATE_TOPICS, 7, &request);
+        rw_sim_call(c, broker, RW_API_CREATE_TOPICS, 7, &request);
     RW_SIM_CHECK(!RW_SIM_ERROR("CreateTopics", r, topics[0].error_code), "no topic is made");
     rig.topic_id = r->topics[0].topic_id;
+}
+
+static void make_topic(struct rw_sim_client *c)
+{
+    make_topic_at(c, 1);
+}
+
+static void replace_topic(struct rw_sim_client *c)
+{
+    const int broker = rw_sim_node(1)->is_ready ? 1 : 2;
+    struct rw_delete_topics_request_topic topic = {RW_STR_NULL, rig.topic_id};
+    const struct rw_delete_topics_request request = {
+        .n_topics = 1, .topics = &topic, .timeout_ms = 30000};
+    const struct rw_delete_topics_response *r =
+        rw_sim_call(c, broker, RW_API_DELETE_TOPICS, 6, &request);
+    RW_SIM_CHECK(!RW_SIM_ERROR("DeleteTopics", r, responses[0].error_code), "the topic stays");
+    make_topic_at(c, broker);
+}
+
+struct rw_uuid rw_rig_replace_topic(void)
+{
+    const struct rw_uuid old = rig.topic_id;
+    rw_sim_client_add((struct rw_sim_role){.name = "operator", .work = replace_topic});
+    while (rw_uuid_eq(rig.topic_id, old))
+        rw_sim_world_run(LOOK_US);
+    return rig.topic_id;
 }
 
 static bool believes_to_lead(const struct writer *w)

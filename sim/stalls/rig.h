@@ -10,6 +10,8 @@ enum rw_rig_acks { RW_RIG_ACKS_1, RW_RIG_ACKS_ALL, RW_RIG_ACKS };
 void rw_rig_begin(uint64_t seed, enum rw_level level, bool has_own_controller);
 void rw_rig_end(void);
 
+/* Deletes the topic, creates one of the same name, and returns its id. */
+struct rw_uuid rw_rig_replace_topic(void);
 struct rw_sim_node *rw_rig_active_controller(void);
 /* When this broker last acknowledged a record of the partition that broker `home` led at first. */
 int64_t rw_rig_acked_us(int broker, int home, enum rw_rig_acks acks);

@@ -133,7 +133,8 @@ static void open_done(struct rw_job *job)
                                                              : RW_FILES_FAILED;
     p->log = p->work.log;
     p->work.log = NULL;
-    if (was_unrecovered && p->found.is_new) /* not in the job: checkpoints read it meanwhile */
+    /* Not in the job, because checkpoints read it meanwhile. A shutdown writes them once more. */
+    if (p->found.is_new && (was_unrecovered || rw_partition_is_leaving(p)))
         p->found.high_watermark = -1;
     rw_idle_count(p);
     if (rw_partition_is_leaving(p)) {

@@ -32,9 +32,14 @@ static bool is_mine(const struct survey *s, struct rw_uuid id, int32_t partition
     return m && rw_meta_has_id(m->replicas, m->n_replicas, s->config->node_id);
 }
 
-static void delete_log(struct survey *s, const char *path)
+/* t: the topic of that name, or NULL. It has no files now, so it must not read the checkpoints of
+ * that name, which describe the deleted log. */
+static void delete_log(struct survey *s, const char *path, const struct rw_meta_topic *t,
+                       int32_t partition)
 {
     const int rc = rw_log_remove(s->env, path);
+    if (rc == RW_OK && t)
+        rw_summaries_lose(s->summaries, t->id, partition);
     rw_diag(s->env->diag, rc ? RW_WARN : RW_INFO, "broker",
             rc ? "could not delete what is left of a topic" : "deleted what was left of a topic",
             rw_kv_str("dir", path), rw_kv_code("result", rc));
@@ -138,7 +143,7 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
     const struct rw_meta_partition *m =
         in_cluster ? rw_meta_partition(s->meta, id, partition) : NULL;
     if (was_removed || (m && has_moved_away(s, path, m)))
-        delete_log(s, path);
+        delete_log(s, path, t, partition);
     else if (in_cluster)
         set_aside(s, path, t, partition);
     else if (rc == RW_OK || !t || !is_mine(s, t->id, partition))
