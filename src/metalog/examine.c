@@ -197,7 +197,7 @@ static bool fit_all_batches(const struct rw_epochs *epochs, const struct rw_rema
 
 /* Only the epoch checkpoint tells to which epoch a gap between two epochs belongs. Without a
  * checkpoint that fits, such a gap waits for a voter that has what follows it too. */
-static void read_epochs(const struct walk *w)
+static void read_epochs(const struct walk *w, const struct rw_quorum_state *state)
 {
     struct rw_remains *r = w->remains;
     struct rw_epochs epochs;
@@ -209,6 +209,8 @@ static void read_epochs(const struct walk *w)
                          rw_epochs_parse(&epochs, (const char *)text.p, text.n) == RW_OK;
     r->has_stale_epochs =
         is_read && r->n > 0 && rw_epochs_latest(&epochs) < rw_remains_last(r).epoch;
+    r->is_last_epoch_unknown = r->has_stale_epochs && state->is_damaged;
+    r->checkpoint_epoch = rw_epochs_latest(&epochs);
     if (is_read && !rw_remains_are_whole(r) && epochs.n > 1 && fit_all_batches(&epochs, r))
         r->epoch_ends = rw_alloc_array(epochs.n, sizeof(*r->epoch_ends));
     for (size_t i = 1; r->epoch_ends && i < epochs.n; i++)
@@ -237,6 +239,6 @@ int rw_stored_log_examine(const struct rw_env *env, const char *root, struct rw_
         rw_remains_witness(ret_remains, rw_remains_last(ret_remains));
     rw_remains_drop_torn_end(ret_remains);
     if (rc == RW_OK)
-        read_epochs(&w);
+        read_epochs(&w, state);
     return rc;
 }

@@ -28,6 +28,8 @@ struct rw_raft_mark rw_remains_last(const struct rw_remains *r)
 struct rw_raft_mark rw_remains_reach(const struct rw_remains *r)
 {
     const struct rw_raft_mark last = rw_remains_last(r);
+    if (r->is_last_epoch_unknown)
+        return (struct rw_raft_mark){rw_max(last.end, r->synced.end), -1};
     /* A checksum covers the epoch of the synced mark, but not that of a batch. */
     const bool is_confirmed = r->synced.end == last.end && r->synced.epoch >= 0;
     return r->synced.end > last.end || is_confirmed ? r->synced : last;
@@ -158,7 +160,10 @@ int rw_remains_fill(struct rw_remains *own, const struct rw_remains *other)
     const bool takes_snapshot =
         other->snapshot.end > own->snapshot.end && other->snapshot.end <= agreed;
     const struct rw_remains *base = takes_snapshot ? other : own;
-    struct rw_remains both = {.snapshot = base->snapshot, .synced = own->synced};
+    struct rw_remains both = {.snapshot = base->snapshot,
+                              .synced = own->synced,
+                              .is_last_epoch_unknown = own->is_last_epoch_unknown,
+                              .checkpoint_epoch = own->checkpoint_epoch};
     rw_buf_add(&both.snapshot_bytes, base->snapshot_bytes.p, base->snapshot_bytes.n);
     int rc = both.snapshot_bytes.failed ? RW_E_NOMEM : RW_OK;
     const size_t n_other = count_below(other, agreed);
@@ -195,6 +200,8 @@ bool rw_remains_supersede(const struct rw_remains *other, const struct rw_remain
     if (!rw_remains_are_whole(other))
         return false;
     if (reach.epoch < 0)
-        return theirs.end >= reach.end && theirs.epoch >= rw_remains_last(own).epoch;
+        return theirs.end >= reach.end &&
+               theirs.epoch >= (own->is_last_epoch_unknown ? own->checkpoint_epoch
+                                                           : rw_remains_last(own).epoch);
     return theirs.epoch != reach.epoch ? theirs.epoch > reach.epoch : theirs.end >= reach.end;
 }

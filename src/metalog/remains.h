@@ -29,7 +29,10 @@ struct rw_remains {
     struct rw_raft_mark *epoch_ends;
     size_t n_epoch_ends;
     bool has_stale_epochs; /* the checkpoint lacks the last one, as a full disk leaves it */
-    int corrected;         /* batches that had one wrong bit */
+    /* With a corrupt quorum-state as well, the last epoch may be corrupt. It is at least this. */
+    bool is_last_epoch_unknown;
+    int32_t checkpoint_epoch;
+    int corrected; /* batches that had one wrong bit */
 };
 
 struct rw_gap {

@@ -184,6 +184,27 @@ static void a_wrong_offset_that_ends_at_the_mark_replaces_no_batch(void **state)
     rw_sim_env_deinit(&sim);
 }
 
+static void a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair(void **state)
+{
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    struct rw_remains good = examine(&sim, &all_synced, false);
+    struct rw_remains newer = {.snapshot = {10, 3}};
+    struct rw_remains shorter = {.snapshot = {BATCHES - 1, 3}};
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[2].at + 15, 8), RW_OK);
+    struct rw_remains own = examine(&sim, &(struct rw_quorum_state){.is_damaged = true}, false);
+    assert_int_equal(rw_remains_fill(&own, &newer), RW_OK);
+    assert_false(rw_remains_are_whole(&own));
+    assert_true(rw_remains_supersede(&newer, &own));
+    assert_false(rw_remains_supersede(&shorter, &own));
+    assert_int_equal(rw_remains_reach(&own).epoch, -1); /* so the old files are kept */
+    rw_remains_deinit(&own);
+    rw_remains_deinit(&good);
+    rw_sim_env_deinit(&sim);
+}
+
 static void no_wrong_bit_of_the_state_gives_a_wrong_value(void **state)
 {
     const struct rw_quorum_state written = {.leader_id = -1, .leader_epoch = 7, .committed = 2};
@@ -260,6 +281,7 @@ int main(void)
         cmocka_unit_test(each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it),
         cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
         cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
+        cmocka_unit_test(a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
         cmocka_unit_test(a_power_cut_leaves_the_damaged_log_or_the_whole_one),
         cmocka_unit_test(a_repaired_log_still_knows_where_its_epochs_end),
