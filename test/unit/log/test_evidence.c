@@ -745,8 +745,8 @@ static void a_last_batch_after_corruption_must_not_end_one_flip_short(void **sta
     }
     assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
     log_test_close(&t, false);
-    flip(&t, RECORDS, MAGIC_AT, 1);      /* of the batch at 8 */
-    flip(&t, 2 * RECORDS, OFFSET_AT, 4); /* 20 becomes 16 */
+    flip(&t, RECORDS, MAGIC_AT, 1);       /* of the batch at 8 */
+    flip(&t, 2L * RECORDS, OFFSET_AT, 4); /* 20 becomes 16 */
     open_log(&t, (struct rw_log_open_args){.synced = 28});
     assert_int_equal(rw_log_read(t.log, 16, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
     rw_log_damage(t.log, &found);
