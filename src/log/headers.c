@@ -8,17 +8,19 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/order.h"
 #include "log/checkpoint.h"
 
 enum { EPOCH_AT = 12, WALK_BYTES = 64 << 10 };
 
-/* [L] */
+/* [L] The cache knows nothing of deleted batches that are still in the first segment. */
 static bool is_vouched_for(const struct rw_log *log, const struct rw_batch *b)
 {
     const struct rw_epochs *e = &log->epochs;
+    const int64_t known_from =
+        e->n > 0 ? e->at[0].start : rw_max(log->manifest.emptied_at, rw_log_start(log));
     return (log->manifest.epochs_crc != RW_NO_EPOCHS_CRC || log->epochs_were_vouched) &&
-           !e->went_back && b->leader_epoch != -1 &&
-           (e->n == 0 || rw_batch_last_offset(b) >= e->at[0].start);
+           !e->went_back && b->leader_epoch != -1 && rw_batch_last_offset(b) >= known_from;
 }
 
 /* [L] The batch's own where the cache does not know better. */

@@ -22,7 +22,8 @@ struct rw_manifest {
      * its name on the disk. So no crash has torn them. INT64_MAX: nothing is known. */
     int64_t sealed_below;
     int64_t deleted_below; /* by retention or an order, and not left to a bucket */
-    /* Where deletion last emptied the log, and the epoch of the record before that. 0: never. */
+    /* Where deletion or truncation last emptied the log (0: never), and the epoch of the record
+     * before that (-1: unknown). */
     int64_t emptied_at, emptied_epoch;
     struct rw_ranges gaps, damage;
     int64_t gaps_below; /* no batch that reaches this offset follows a gap */

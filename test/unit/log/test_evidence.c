@@ -663,6 +663,39 @@ static void the_epoch_of_a_deleted_batch_is_not_believed(void **state)
     log_test_deinit(&t);
 }
 
+/* Either a truncation or a power failure removes all records after the start offset. The broker
+ * stores that offset later, so after a truncation the power failure may undo the deletion. */
+static void an_empty_checkpoint_casts_no_doubt_on_deleted_batches(void **state)
+{
+    (void)state;
+    for (int is_truncated = 0; is_truncated < 2; is_truncated++) {
+        struct log_test t;
+        struct rw_log_open_args args = {.is_replica = true, .synced = RECORDS};
+        fill(&t, RECORDS);
+        open_log(&t, args);
+        assert_int_equal(produce(&t, 7, RECORDS, (struct rw_append_args){0}), RW_OK);
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        assert_int_equal(rw_log_trim(t.log, RECORDS), RW_OK);
+        if (is_truncated)
+            assert_int_equal(rw_log_truncate(t.log, RECORDS), RW_OK);
+        log_test_close(&t, true); /* writes the checkpoint */
+        if (!is_truncated) {
+            struct rw_path path;
+            assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+            rw_sim_disk_shorten(t.disk, path.s, (uint64_t)t.config.segment_bytes / PER_SEGMENT);
+            args.start_offset = RECORDS;
+        }
+        for (int restart = 0; restart < 2; restart++) {
+            open_log(&t, args);
+            assert_false(rw_log_is_suspect(t.log));
+            assert_false(rw_log_must_be_copied(t.log));
+            assert_int_equal(rw_log_end(t.log), RECORDS);
+            log_test_close(&t, true);
+        }
+        log_test_deinit(&t);
+    }
+}
+
 /* The process dies at each step of a flush that cannot write the epoch checkpoint. The next one
  * syncs the batch, and then the power fails. */
 static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
@@ -785,6 +818,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
+        cmocka_unit_test(an_empty_checkpoint_casts_no_doubt_on_deleted_batches),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
