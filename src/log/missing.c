@@ -77,6 +77,9 @@ void rw_log_report_missing(struct rw_log *log, struct rw_range range)
             rw_kv_str("dir", log->dir), rw_kv_int("from", range.from),
             rw_kv_int("below", range.below));
     rw_log_note_damage(log, range);
+    /* The missing records may be its newest, so retention must not go by the others. */
+    if (log->segments_n > 0 && range.from >= log->segments[0]->base)
+        log->segments[rw_log_segment_at(log, range.from)]->times_trusted = true;
     if (log->is_replica) /* its aborted transactions may have gone with it */
         rw_log_note_unread_producers(log, range.from);
 }
@@ -103,7 +106,6 @@ void rw_log_look_for_missing_segments(struct rw_log *log)
     for (size_t i = 0; i + 1 < log->segments_n; i++) {
         const struct rw_range between = {log->segments[i]->found_end, log->segments[i + 1]->base};
         if (between.below > start && rw_log_lacks(log, between)) {
-            log->segments[i]->times_trusted = true; /* its newest records are not there to tell */
             if (!log->is_replica && !log->contiguous && !rw_log_has_damage_in(log, between))
                 report_unconfirmed_offset(log, log->segments[i]);
             rw_log_report_missing(log, between);

@@ -447,6 +447,24 @@ static void a_replica_with_an_unreadable_end_can_take_later_batches_from_the_jou
     }
 }
 
+/* The other replicas would follow it, and delete their intact copies. */
+static void retention_keeps_a_gap_to_the_journal_whose_age_is_unknown(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1);
+    assert_int_equal(rw_file_remove(&l.t.env, l.segment.s), RW_OK);
+    l.t.config.retention_ms = 1000;
+    open_log(&l,
+             (struct rw_log_open_args){.is_replica = true, .committed = END, .journal_from = END});
+    assert_int_equal(rw_log_end(l.t.log), END);
+    const int64_t later_ms = rw_wall_ms(l.t.env.clock) + 2000;
+    rw_log_check_times(l.t.log, later_ms);
+    assert_int_equal(rw_log_retain(l.t.log, later_ms, END, NULL), RW_OK);
+    assert_int_equal(rw_log_start(l.t.log), 0);
+    log_test_deinit(&l.t);
+}
+
 static void an_emptied_log_remembers_its_last_epoch(void **state)
 {
     (void)state;
@@ -498,6 +516,7 @@ int main(void)
         cmocka_unit_test(a_former_copy_is_kept_only_if_it_may_be_the_last_copy),
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
         cmocka_unit_test(a_replica_with_an_unreadable_end_can_take_later_batches_from_the_journal),
+        cmocka_unit_test(retention_keeps_a_gap_to_the_journal_whose_age_is_unknown),
         cmocka_unit_test(an_emptied_log_remembers_its_last_epoch),
         cmocka_unit_test(no_gap_to_the_journal_begins_inside_a_batch),
     };
