@@ -182,7 +182,8 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
     const int64_t mark = synced_mark(n, h);
     struct rw_range hit = {INT64_MAX, 0};
     struct rw_batch b;
-    for (size_t at = 0; at < file.n && at < to; at += rw_batch_size(&b)) {
+    size_t at = 0;
+    for (; at < file.n && at < to; at += rw_batch_size(&b)) {
         if (rw_batch_decode(file.p + at, size - at, &b) || rw_batch_size(&b) > size - at)
             return false;
         if (at + rw_batch_size(&b) <= from)
@@ -200,6 +201,12 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
     if (is_alone && is_offset_of_last_batch && has_damage_from(h, hit.below) &&
         vfs->ops->list(vfs, dir.s, has_later_segment, name.s))
         return false;
+    /* An intact batch between a corrupt one and lost ones has no neighbour to confirm its offset,
+     * so a compacted log is right to report it as corrupt too. */
+    if (is_alone && h->topic == RW_SIM_KEYED && hit.from < hit.below && at < file.n &&
+        rw_batch_decode(file.p + at, size - at, &b) == RW_OK && at + rw_batch_size(&b) == size &&
+        has_damage_from(h, rw_batch_last_offset(&b) + 1))
+        hit.below = rw_max(hit.below, rw_batch_last_offset(&b) + 1);
     for (int64_t offset = hit.from; is_alone && offset < hit.below; offset++)
         h->entries[offset].is_damaged = true;
     h->corrupted |= (unsigned)(hit.from < hit.below) << (unsigned)n->id;
