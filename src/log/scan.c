@@ -464,6 +464,23 @@ static int correct_trail(struct rw_scan *s, struct trail *t, uint64_t at, int64_
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }
 
+/* Where a trail gives two offsets, a flipped bit can turn the right one into the other. So the
+ * header at `at` has the expected offset only if what follows does not confirm the other one. */
+static int has_expected_offset(struct rw_scan *s, const struct trail *t, uint64_t at,
+                               int64_t offset, bool *ret_has)
+{
+    struct rw_batch b;
+    *ret_has = is_expected_by(t, offset) && at != s->doubted_at;
+    if (!*ret_has || t->by_delta == t->by_count)
+        return RW_OK;
+    int rc = peek_header(s, at, &b);
+    b.base_offset = offset == t->by_delta ? t->by_count : t->by_delta;
+    if (!rc)
+        rc = b.base_offset > INT64_MAX - INT32_MAX - 1 ? RW_E_CORRUPT : confirm_offset(s, at, &b);
+    *ret_has = rc != RW_OK;
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
 /* Looks at one position behind damage. 1: the scan stands before an intact batch there. */
 static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
 {
@@ -472,7 +489,9 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
     if (rc)
         return rc;
     const int64_t offset = (int64_t)rw_load_be64(p);
-    const bool is_expected = is_expected_by(t, offset) && at != s->doubted_at;
+    bool is_expected;
+    if ((rc = has_expected_offset(s, t, at, offset, &is_expected)) != RW_OK)
+        return rc;
     const bool is_refuted =
         at == t->at && s->contiguous && t->by_delta == t->by_count && !is_expected;
     const bool is_candidate = plausible(s, p) && !is_refuted;

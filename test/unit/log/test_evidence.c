@@ -788,6 +788,24 @@ static void a_last_batch_after_corruption_must_not_end_one_flip_short(void **sta
     log_test_deinit(&t);
 }
 
+/* The count then says that the next batch has the offset which it claims to have. */
+static void a_flipped_count_does_not_confirm_a_flipped_offset(void **state)
+{
+    (void)state;
+    enum { COUNT_AT = 60, BIT = 0x80 };
+    for (int bad = 0; bad < 2 * RECORDS; bad += RECORDS) {
+        struct log_test t;
+        fill(&t, SECOND_BASE);
+        flip(&t, bad, COUNT_AT, BIT);
+        flip(&t, bad + RECORDS, OFFSET_AT, BIT);
+        open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE});
+        assert_int_equal(rw_log_end(t.log), SECOND_BASE);
+        assert_true(
+            rw_log_has_damage_in(t.log, (struct rw_range){bad + RECORDS, bad + RECORDS + 1}));
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -822,6 +840,7 @@ int main(void)
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
+        cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
