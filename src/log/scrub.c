@@ -225,6 +225,13 @@ int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
         if (!rc && got == sizes[i] && is_batch_of(s, out->p, got))
             out->n = got;
     }
+    /* Only its position says that the batch has another offset than it claims. That is no evidence
+     * if the stretch holds more: the batch may be a stray duplicate before the right one. */
+    bool is_certain = true;
+    if (out->n && (int64_t)rw_load_be64(header) != s->offset)
+        rc =
+            rw_scan_is_zero(s->segment->file, s->at + out->n, s->at + s->damage_bytes, &is_certain);
+    out->n = is_certain ? out->n : 0;
     return rc;
 }
 

@@ -32,7 +32,7 @@ struct rw_remains {
     /* With a corrupt quorum-state as well, the last epoch may be corrupt. It is at least this. */
     bool is_last_epoch_unknown;
     int32_t checkpoint_epoch;
-    int corrected; /* batches that had one wrong bit */
+    int corrected; /* batches with a single bit flip */
 };
 
 struct rw_gap {

@@ -528,6 +528,31 @@ static void repairing_a_header_never_removes_the_only_copy(void **state)
     }
 }
 
+static void a_stray_duplicate_is_not_given_the_offset_of_the_next_batch(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_scrub scrub = {0};
+    struct rw_buf batch = {0};
+    uint8_t bytes[1024];
+    size_t got = 0;
+    fill(&t, END);
+    const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
+    struct rw_file *segment = log_test_open_file(&t, "00000000000000000000.log");
+    assert_int_equal(rw_file_read_at(segment, size, bytes, sizeof(bytes), &got), RW_OK);
+    assert_int_equal(got, 2 * size);
+    assert_int_equal(rw_file_write_at(segment, 2 * size, bytes, got), RW_OK);
+    rw_file_close(segment);
+    open_log(&t, all_synced);
+    find_bad_header(&t, &scrub, &batch);
+    assert_int_equal(scrub.offset, SECOND_BASE - RECORDS);
+    assert_int_equal(scrub.damage_bytes, 2 * size);
+    assert_int_equal(batch.n, 0);
+    rw_scrub_deinit(&scrub);
+    rw_buf_deinit(&batch);
+    log_test_deinit(&t);
+}
+
 static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
 {
     (void)state;
@@ -828,6 +853,7 @@ int main(void)
         cmocka_unit_test(records_before_a_skipped_batch_are_not_compacted),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
+        cmocka_unit_test(a_stray_duplicate_is_not_given_the_offset_of_the_next_batch),
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
