@@ -197,7 +197,15 @@ def _():
 @scenario("a log that has another batch at the same offset and epoch is found")
 def _():
     c = with_records()
-    node = next(n for n in c.nodes if n is not c.active_controller())
+    node, other = (n for n in c.nodes if n is not c.active_controller())
+    step("a snapshot replaces the other follower's log, whose epochs nothing confirms")
+    other.stop()
+    for name in ("leader-epoch-checkpoint", ".rollway-manifest"):
+        os.remove(f"{other.data}/__cluster_metadata-0/{name}")
+    first = other.segments("__cluster_metadata")[0]
+    other.start()
+    other.says("ended=metadata_damaged")
+    until(lambda: not os.path.exists(first), "the old batches stay")
     node.stop()
     with open(node.segments("__cluster_metadata")[0], "r+b") as f:
         batch = bytearray(f.read(12))
@@ -209,6 +217,7 @@ def _():
     node.start()
     node.ends_saying("the metadata log has forked: below")
     assert "cause=metadata_forked" in node.log(), "the cause is not named"
+    assert "ended=metadata_forked" not in node.log(), "the other's snapshot has hidden the fork"
     step("it does as it is told")
     os.rename(node.data + "/__cluster_metadata-0", "forked")
     node.start()

@@ -137,8 +137,10 @@ static void forget_deleted_topics(struct rw_controller *c)
 void rw_upkeep_go_on(struct rw_controller *c)
 {
     struct rw_upkeep *u = &c->upkeep;
-    const struct rw_quorum *q = &c->quorum;
-    if (q->is_pinned || rw_controller_failed(c) || !rw_quorum_is_at_rest(q))
+    struct rw_quorum *q = &c->quorum;
+    /* A snapshot is named after the last epoch, so it waits until that is confirmed. */
+    if (q->is_pinned || rw_controller_failed(c) || !rw_quorum_is_at_rest(q) ||
+        rw_quorum_doubts_epochs(q))
         return;
     forget_deleted_topics(c);
     if (u->is_trim_due && may_trim(c))

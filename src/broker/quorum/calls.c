@@ -289,7 +289,8 @@ static int16_t read_fetch(struct rw_quorum_call *c, const struct rw_fetch_respon
         return m->error_code;
     const struct rw_fetch_response_partition *p = m->responses->partitions;
     note_leader(c, p->error_code, p->current_leader.leader_epoch, p->current_leader.leader_id);
-    c->quorum->fork.leader_start = m->checksum_from;
+    if (!p->error_code) /* else the sender may not be the leader */
+        c->quorum->fork.leader_start = m->checksum_from;
     c->bytes = bytes_of(p->records);
     c->reply.below = c->offset + (c->bytes.n > 0);
     c->reply.committed = p->high_watermark;

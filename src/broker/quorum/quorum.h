@@ -188,6 +188,9 @@ void rw_quorum_cancel_confirmations(struct rw_quorum *q);
 
 /* Reads the store's files now, and sets q->has_damage. For after the stop. (scrub.c) */
 void rw_quorum_scrub_now(struct rw_quorum *q);
+/* Whether the log may have a corrupt leader epoch, and no leader has confirmed its last one yet.
+ * Sets q->has_damage, because as a leader this node would take intact logs for forked ones. */
+bool rw_quorum_doubts_epochs(struct rw_quorum *q);
 /* A snapshot has replaced the damaged files. */
 void rw_quorum_note_repair(struct rw_quorum *q);
 

@@ -6,6 +6,7 @@
 #include "base/order.h"
 #include "broker/health/troubles.h"
 #include "broker/quorum/quorum_private.h"
+#include "log/damage.h"
 #include "metalog/stored_log.h"
 
 /* The second makes it read at most 100 kB a second, on average. */
@@ -21,6 +22,19 @@ void rw_quorum_note_damage(struct rw_quorum *q, int64_t offset)
                      q->store.dir, (long long)offset);
     if (!q->is_stopping)
         rw_quorum_nudge(q);
+}
+
+bool rw_quorum_doubts_epochs(struct rw_quorum *q)
+{
+    if (!q->raft.is_new || !rw_log_must_be_copied(q->store.log))
+        return false;
+    if (!q->has_damage)
+        rw_trouble_begin(q->broker, RW_TROUBLE_METADATA_DAMAGED, "",
+                         "nothing confirms the leader epochs in %s; a snapshot replaces it when "
+                         "this node has caught up",
+                         q->store.dir);
+    q->has_damage = true;
+    return true;
 }
 
 void rw_quorum_note_repair(struct rw_quorum *q)
