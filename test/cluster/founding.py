@@ -197,8 +197,8 @@ def _():
 @scenario("a log that has another batch at the same offset and epoch is found")
 def _():
     c = with_records()
-    node, other = (n for n in c.nodes if n is not c.active_controller())
-    step("a snapshot replaces the other follower's log, whose epochs nothing confirms")
+    other = c[1]  # the first that a starting voter asks for the leader
+    step("a snapshot replaces a log whose epochs nothing confirms")
     other.stop()
     for name in ("leader-epoch-checkpoint", ".rollway-manifest"):
         os.remove(f"{other.data}/__cluster_metadata-0/{name}")
@@ -206,6 +206,7 @@ def _():
     other.start()
     other.says("ended=metadata_damaged")
     until(lambda: not os.path.exists(first), "the old batches stay")
+    node = next(n for n in (c[2], c[3]) if n is not c.active_controller())
     node.stop()
     with open(node.segments("__cluster_metadata")[0], "r+b") as f:
         batch = bytearray(f.read(12))
@@ -214,10 +215,14 @@ def _():
         struct.pack_into(">I", batch, 17, crc32c(batch[21:]))
         f.seek(0)
         f.write(batch)
+    c.create("made-meanwhile", [(other.id,)])
+    # Without its vote, it finds the leader by fetching from the other voters.
+    os.truncate(node.data + "/__cluster_metadata-0/quorum-state", 9)
     node.start()
     node.ends_saying("the metadata log has forked: below")
     assert "cause=metadata_forked" in node.log(), "the cause is not named"
-    assert "ended=metadata_forked" not in node.log(), "the other's snapshot has hidden the fork"
+    with open(node.segments("__cluster_metadata")[-1], "rb") as f:
+        assert b"made-meanwhile" not in f.read(), "the other's snapshot has hidden the fork"
     step("it does as it is told")
     os.rename(node.data + "/__cluster_metadata-0", "forked")
     node.start()
