@@ -252,6 +252,39 @@ def _():
     same([("kept", "alive")], keys_of(c))
 
 
+@scenario("an incomplete former copy does not hide a replica that has the corrupt batch", long=True)
+def _():
+    c = Cluster(start=False, log_cleaner_backoff_ms=50)
+    c[2].keys["log.cleaner.enable"] = "false"
+    c.start()
+    c.create("t", [(1, 2, 3)], cleanup_policy="compact", segment_bytes=16384,
+             min_cleanable_dirty_ratio=0.01, min_insync_replicas=1)
+    c.write("t", ["outdated"], key="kept")
+    c[2].stop()
+    for value in ("outdated", "alive"):
+        c.write("t", [value], key="kept")
+
+    def are_compacted():
+        c.write("t", ["x" * 10000], key="filler")
+        return b"outdated" not in content(c[1]) + content(c[3])
+    until(are_compacted, "no compaction")
+    for node in (3, 1):
+        c[node].stop()
+    step("the leader's emptied first batch is corrupt, and broker 3 has only that one")
+    with open(c[1].segments("t")[0], "r+b") as f:
+        f.seek(30)
+        f.write(b"\xa5")
+    os.truncate(c[3].segments("t")[0], content(c[3]).index(b"alive"))
+    make_former_copy(c[2])
+    c[1].start()
+    c[2].start()
+    c[2].says("cannot copy a partition")
+    c[3].start()
+    c[1].says("repaired damage with the batches of another replica")
+    c.settled("t")
+    same([("kept", "alive")], keys_of(c))
+
+
 @scenario("a value that a repair brings back goes again before its tombstone")
 def _():
     c = leave_only_a_former_copy(3600000, [("deleted", None)])

@@ -12,8 +12,9 @@
  *   are nowhere, and the operator gives them up     empty batches are spliced in
  *
  * In a compacted log the stretch may begin with a gap, in which the others have damage of their
- * own. So a second round asks for the offset that the damaged header names, and only writes over
- * it.
+ * own. Or the first replica begins a splice that none can complete, although a later one has the
+ * very batch. So a second round asks for the offset that the damaged header names, and only writes
+ * over it.
  *
  * Of two copies that have compacted differently, one may have the value of a key whose tombstone
  * the other has dropped. So they are mixed only if neither has dropped one from the stretch on.
@@ -242,7 +243,10 @@ void rw_repair_exhausted(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
     const struct rw_repair_obstacles *o = &r->obstacles;
-    if (!r->splice && !r->asks_by_claim && r->claimed > r->scrub.offset) {
+    const bool is_dead_end = r->splice && !rw_splice_is_usable(r->splice) && !is_given_up(r);
+    if (!r->asks_by_claim && (r->splice ? is_dead_end : r->claimed > r->scrub.offset)) {
+        rw_splice_free(r->splice);
+        r->splice = NULL;
         r->asks_by_claim = true;
         r->asked = -1;
         rw_repair_ask_another(r);
