@@ -11,7 +11,6 @@
  *   a quorum-state without a mark             the same, since a wrong guess here loses nothing
  */
 #include <stdlib.h>
-#include "base/bytes.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "metalog/metalog.h"
@@ -20,6 +19,9 @@
 #include "metalog/wrong_bit.h"
 #include "log/checkpoint.h"
 #include "log/epochs.h"
+#include "log/scan.h"
+
+enum { SCAN_BYTES = 64 << 10 };
 
 struct walk {
     const struct rw_env *env;
@@ -120,35 +122,27 @@ static int see_name(void *arg, const char *name)
     return RW_OK;
 }
 
-/* No checksum covers an offset, and a wrong one would hide all batches up to it. So behind damage
- * the next header must confirm it, or the segment's known end if no header follows. */
-static bool is_confirmed(const struct walk *w, const struct rw_buf *bytes, size_t at,
-                         const struct rw_batch *b)
+/* Moves *at from a damaged batch to the next intact one whose offset is confirmed, or to the end.
+ */
+static int skip_damage(const struct walk *w, const char *path, const struct rw_buf *bytes,
+                       int64_t base, size_t *at, struct rw_batch *ret_batch)
 {
-    enum { MAGIC_AT = 16, MAGIC = 2 };
-    const int64_t end = rw_batch_last_offset(b) + 1;
-    const size_t next = at + rw_batch_size(b);
-    const bool is_last = bytes->n - next <= MAGIC_AT || bytes->p[next + MAGIC_AT] != MAGIC;
-    return (is_last && end == w->known_end) ||
-           (bytes->n - next >= sizeof(uint64_t) && rw_load_be64(bytes->p + next) == (uint64_t)end);
-}
-
-/* The position of the first intact batch behind the damaged one at `at`, or the end. One that
- * starts where the damaged headers say needs no other confirmation. */
-static size_t skip_damage(const struct walk *w, const struct rw_buf *bytes, size_t at, int64_t base,
-                          struct rw_batch *ret_batch)
-{
-    enum { LAST_OFFSET_DELTA_AT = 23 };
-    int64_t expected = base;
-    for (const size_t first = at; bytes->n - at >= RW_BATCH_HEADER_SIZE; at++) {
-        if (at > first && rw_batch_check(bytes->p + at, bytes->n - at, ret_batch) == RW_OK &&
-            ret_batch->base_offset > base &&
-            (ret_batch->base_offset == expected || is_confirmed(w, bytes, at, ret_batch)))
-            return at;
-        if (at == first || rw_load_be64(bytes->p + at) == (uint64_t)expected)
-            expected += (int64_t)rw_load_be32(bytes->p + at + LAST_OFFSET_DELTA_AT) + 1;
-    }
-    return bytes->n;
+    struct rw_file *file = NULL;
+    struct rw_scan scan;
+    int rc = rw_vfs_open(w->env->vfs, path, RW_OPEN_READ, &file);
+    if (rc)
+        return rc;
+    rw_scan_init(&scan, file, *at, bytes->n, NULL, SCAN_BYTES);
+    rw_scan_expect(&scan, base, INT64_MAX, true);
+    scan.known_end = w->known_end;
+    rc = rw_scan_resync(&scan);
+    /* The file of a running node may have changed since it was loaded. */
+    const bool is_found =
+        rc == 1 && rw_batch_check(bytes->p + scan.next, bytes->n - scan.next, ret_batch) == RW_OK;
+    *at = is_found ? (size_t)scan.next : bytes->n;
+    rw_scan_deinit(&scan);
+    rw_file_close(file);
+    return rc < 0 ? rc : RW_OK;
 }
 
 static int read_segment(const struct walk *w, int64_t base, struct rw_buf *bytes)
@@ -160,8 +154,8 @@ static int read_segment(const struct walk *w, int64_t base, struct rw_buf *bytes
         rc = load_file(w->env, path.s, bytes);
     for (size_t at = 0; rc == RW_OK && at < bytes->n; at += rw_batch_size(&b)) {
         if (!has_batch(w, bytes, at, base, &b))
-            at = skip_damage(w, bytes, at, base, &b);
-        if (at == bytes->n)
+            rc = skip_damage(w, path.s, bytes, base, &at, &b);
+        if (rc || at == bytes->n)
             break;
         rc = rw_remains_add(w->remains, bytes->p + at, &b);
         base = rw_batch_last_offset(&b) + 1;

@@ -184,6 +184,22 @@ static void a_wrong_offset_that_ends_at_the_mark_replaces_no_batch(void **state)
     rw_sim_env_deinit(&sim);
 }
 
+static void an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offset(void **state)
+{
+    enum { LAST_OFFSET_DELTA_AT = 24 };
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    struct rw_remains good = examine(&sim, &all_synced, false);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, LAST_OFFSET_DELTA_AT, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[2].at + 7, 0x40), RW_OK);
+    struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_true(damaged.n == 1 && damaged.rows[0].base == 1);
+    rw_remains_deinit(&damaged);
+    rw_remains_deinit(&good);
+    rw_sim_env_deinit(&sim);
+}
+
 static void a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair(void **state)
 {
     struct rw_sim_env sim;
@@ -281,6 +297,7 @@ int main(void)
         cmocka_unit_test(each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it),
         cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
         cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
+        cmocka_unit_test(an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offset),
         cmocka_unit_test(a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
         cmocka_unit_test(a_power_cut_leaves_the_damaged_log_or_the_whole_one),
