@@ -88,10 +88,21 @@ static int add_claim(const struct rw_cold_listing *l, const struct rw_cold_surve
                                                                  : RW_OK;
 }
 
+/* Switching tiering off deletes objects without waiting for `removable`. A replica that has missed
+ * the switch and lost its rows would take them for missing. */
+static int64_t discarded_below(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+{
+    int64_t below = s->floor > 0 ? s->start : 0;
+    for (size_t i = 0; i < l->n; i++)
+        if (l->names[i].note == RW_COLD_RECORDS && rw_cold_stamp(&l->names[i]) >= s->floor)
+            below = rw_min(below, l->names[i].from);
+    return below;
+}
+
 /* 0: none. A new leader repeats the note that it agrees with, before its own objects outdate it. */
 static int64_t start_to_note(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
 {
-    int64_t noted = 0, due = s->removable;
+    int64_t noted = 0, due = rw_max(s->removable, discarded_below(l, s));
     for (size_t i = 0; i < l->n && l->names[i].from == 0; i++) {
         const struct rw_cold_name *note = &l->names[i];
         if (note->note != RW_COLD_START || note->to > s->end ||

@@ -243,6 +243,22 @@ static void a_start_is_noted_when_it_has_moved(void **state)
     rw_cold_listing_deinit(&garbage);
 }
 
+static void a_start_is_noted_before_void_objects_are_removed(void **state)
+{
+    (void)state;
+    struct rw_cold_listing due = {0}, garbage = {0};
+    list(own, 10, 20, 1);
+    list(own, 20, 30, 5);
+    surveyor.start = 25;
+    surveyor.end = 40;
+    surveyor.removable = 0;
+    surveyor.floor = 5;
+    assert_int_equal(rw_cold_notes_plan(&listing, &surveyor, 0, 0, &due, &garbage), RW_OK);
+    assert_true(due.n == 1 && due.names->to == 20);
+    rw_cold_listing_deinit(&due);
+    rw_cold_listing_deinit(&garbage);
+}
+
 static void a_new_leader_repeats_the_start_that_it_agrees_with(void **state)
 {
     (void)state;
@@ -441,6 +457,7 @@ int main(void)
         TEST(a_hole_gets_the_latest_objects_and_gaps_are_told),
         TEST(a_note_is_no_object_and_a_foreign_file_is_not_garbled),
         TEST(a_start_is_noted_when_it_has_moved),
+        TEST(a_start_is_noted_before_void_objects_are_removed),
         TEST(a_new_leader_repeats_the_start_that_it_agrees_with),
         TEST(a_start_hides_no_records_of_a_later_leader),
         TEST(a_start_within_an_object_is_noted_now_and_then),
