@@ -122,8 +122,7 @@ static int see_name(void *arg, const char *name)
     return RW_OK;
 }
 
-/* Moves *at from a damaged batch to the next intact one whose offset is confirmed, or to the end.
- */
+/* Moves *at past corruption, to the next batch whose offset is confirmed, or to the end. */
 static int skip_damage(const struct walk *w, const char *path, const struct rw_buf *bytes,
                        int64_t base, size_t *at, struct rw_batch *ret_batch)
 {
@@ -181,12 +180,37 @@ static int read_segments(struct walk *w, int64_t synced)
 
 /* ---- the epochs ---- */
 
+static bool fits(const struct rw_epochs *epochs, const struct rw_remains_row *row)
+{
+    return rw_epochs_at(epochs, row->base) == row->mark.epoch;
+}
+
 static bool fit_all_batches(const struct rw_epochs *epochs, const struct rw_remains *r)
 {
     for (size_t i = 0; i < r->n; i++)
-        if (rw_epochs_at(epochs, r->rows[i].base) != r->rows[i].mark.epoch)
+        if (!fits(epochs, &r->rows[i]))
             return false;
     return true;
+}
+
+/* Epochs never decrease, so a batch that breaks their order is corrupt if the checkpoint agrees
+ * with its neighbours. A repair writes a new checkpoint from the batches, and would keep the error.
+ */
+static void correct_epochs(const struct rw_epochs *epochs, struct rw_remains *r)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        struct rw_remains_row *row = &r->rows[i];
+        const struct rw_remains_row *before = i > 0 ? row - 1 : NULL;
+        const struct rw_remains_row *after = i + 1 < r->n ? row + 1 : NULL;
+        const bool breaks_order = (before && before->mark.epoch > row->mark.epoch) ||
+                                  (after && after->mark.epoch < row->mark.epoch);
+        const int32_t epoch = rw_epochs_at(epochs, row->base);
+        if (!breaks_order || epoch < 0 || (before && !fits(epochs, before)) ||
+            (after && !fits(epochs, after)))
+            continue;
+        row->mark.epoch = epoch;
+        rw_batch_set_leader_epoch(r->batches.p + row->at, epoch);
+    }
 }
 
 /* Only the epoch checkpoint tells to which epoch a gap between two epochs belongs. Without a
@@ -205,6 +229,8 @@ static void read_epochs(const struct walk *w, const struct rw_quorum_state *stat
         is_read && r->n > 0 && rw_epochs_latest(&epochs) < rw_remains_last(r).epoch;
     r->is_last_epoch_unknown = r->has_stale_epochs && state->is_damaged;
     r->checkpoint_epoch = rw_epochs_latest(&epochs);
+    if (is_read && !r->has_stale_epochs)
+        correct_epochs(&epochs, r);
     if (is_read && !rw_remains_are_whole(r) && epochs.n > 1 && fit_all_batches(&epochs, r))
         r->epoch_ends = rw_alloc_array(epochs.n, sizeof(*r->epoch_ends));
     for (size_t i = 1; r->epoch_ends && i < epochs.n; i++)

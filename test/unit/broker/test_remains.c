@@ -266,6 +266,24 @@ static void a_power_cut_leaves_the_damaged_log_or_the_whole_one(void **state)
     }
 }
 
+static void a_repair_does_not_keep_a_corrupt_epoch(void **state)
+{
+    enum { EPOCH_AT = 15 };
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    struct rw_remains good = examine(&sim, &all_synced, false);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, EPOCH_AT, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 6, 1), RW_OK);
+    struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_int_equal(rw_remains_fill(&damaged, &good), RW_OK);
+    assert_true(rw_remains_are_whole(&damaged));
+    assert_memory_equal(damaged.batches.p, good.batches.p, good.batches.n);
+    rw_remains_deinit(&damaged);
+    rw_remains_deinit(&good);
+    rw_sim_env_deinit(&sim);
+}
+
 static void a_repaired_log_still_knows_where_its_epochs_end(void **state)
 {
     enum { EPOCH_AT = 15 };
@@ -301,6 +319,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
         cmocka_unit_test(a_power_cut_leaves_the_damaged_log_or_the_whole_one),
+        cmocka_unit_test(a_repair_does_not_keep_a_corrupt_epoch),
         cmocka_unit_test(a_repaired_log_still_knows_where_its_epochs_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
