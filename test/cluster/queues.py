@@ -7,6 +7,7 @@ import re
 
 from kit import SPREAD, Cluster, apache, errors, guards, main, numbered, same, scenario, spawn, step
 from kit import text_of, until, values
+from kit.ailments import HANG, SYNCS, ailing
 from kit.health import is_missed
 from kit.relays import Relays
 
@@ -101,6 +102,25 @@ def _():
         members = node.ask("ShareGroupDescribe", 1, group_ids=["g"])["groups"][0]["members"]
         same(1, len(members), f"the members that {node} knows")
         assert not members[0]["client_id"].startswith("rollway-peer"), members
+
+
+@scenario("a queue goes on at the next leader when the log at its own broker hangs", long=True)
+def _():
+    def has_handed_over():
+        session.ask("ShareFetch", max_records=100, max_wait_ms=100)
+        return c.partitions("t")[index].leader != sick.id
+
+    c = queues(rollway_log_idle_ms=200, rollway_scrub_bytes_per_second=0)
+    join(c[1])
+    sick = keeper(c)
+    index = sick.id - 1
+    time_index = f"{sick.data}/t-{index}/{0:020}.timeindex"  # only closing the log syncs it
+    with ailing(sick, SYNCS, HANG, [time_index]):
+        c.write("t", ["first"], index)
+        until(lambda: os.path.getsize(time_index) > 0, "the log is not closed")
+        session = Session(sick, index)
+        until(has_handed_over, "it stays the leader")
+        same([(0, 1)], Session(c[c.partitions("t")[index].leader], index).fetch())
 
 
 @scenario("a dead letter may be larger than its topic allows, also at another broker")

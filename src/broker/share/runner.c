@@ -25,6 +25,20 @@ void rw_share_cell_configure(struct rw_machine *m, const struct rw_config *confi
                                                     s->sessions_max});
 }
 
+/* A task that has waited too long is repeated, at the broker that leads by then. */
+static void limit_wait(struct rw_share_runner *r)
+{
+    r->wait_ends_us =
+        r->wait_ends_us ? r->wait_ends_us : rw_shard_now_us(r->shard) + RW_SHARE_TASK_WAIT_US;
+    rw_timer_start_at(r->shard->loop, &r->timeout, r->wait_ends_us);
+}
+
+static void wait_for_log(struct rw_share_runner *r, struct rw_partition *p)
+{
+    limit_wait(r);
+    rw_partition_wait_log(p, &r->waiter);
+}
+
 static void run_step(struct rw_waiter *w)
 {
     struct rw_share_runner *r = RW_CONTAINER(w, struct rw_share_runner, waiter);
@@ -34,7 +48,7 @@ static void run_step(struct rw_waiter *w)
             : rw_partition_find(r->shard, r->task->id.topic, r->task->id.partition);
     rw_timer_stop(r->shard->loop, &r->timeout);
     if (p && rw_partition_is_recovering(p))
-        rw_partition_wait_log(p, w);
+        wait_for_log(r, p);
     else if (!p || rw_partition_error(p) || p->part.leader_epoch < r->task->leader_epoch)
         rw_share_runner_finish(r, p && p->part.offline ? RW_E_OFFLINE : RW_E_CANCELED);
     else
@@ -56,9 +70,7 @@ void rw_share_runner_wait(struct rw_share_runner *r, struct rw_partition *p)
         return;
     }
     rw_partition_wait_readable(p, &r->waiter);
-    r->wait_ends_us =
-        r->wait_ends_us ? r->wait_ends_us : rw_shard_now_us(r->shard) + RW_SHARE_TASK_WAIT_US;
-    rw_timer_start_at(r->shard->loop, &r->timeout, r->wait_ends_us);
+    limit_wait(r);
 }
 
 static rw_share_step *first_step(const struct rw_share_runner *r)
@@ -253,7 +265,7 @@ void rw_share_runner_read(struct rw_share_runner *r, struct rw_partition *p,
                           rw_share_step *then)
 {
     if (!p->log) {
-        rw_partition_wait_log(p, &r->waiter);
+        wait_for_log(r, p);
         return;
     }
     p->used = true;
