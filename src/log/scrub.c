@@ -198,8 +198,18 @@ static bool is_batch_of(const struct rw_scrub *s, uint8_t *p, size_t n)
     return rw_batch_check(p, n, &b) == RW_OK;
 }
 
+/* The epoch cache neither confirms the batch's epoch nor would correct it, for example because it
+ * was rebuilt without this batch. Another replica knows better. */
+static bool has_doubtful_epoch(struct rw_log *log, const struct rw_buf *batch)
+{
+    struct rw_batch b;
+    return log->is_replica && rw_batch_decode(batch->p, batch->n, &b) == RW_OK &&
+           b.leader_epoch != rw_scrub_epoch_at(log, rw_batch_last_offset(&b)) &&
+           rw_log_epoch_is_true(log, &b);
+}
+
 /* Zeros may follow a segment's last batch, and an open hides what it cannot read there. */
-int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
+int rw_scrub_rebuild(struct rw_log *log, const struct rw_scrub *s, struct rw_buf *out)
 {
     enum { LENGTH_BITS = 32 };
     uint8_t header[RW_BATCH_HEADER_SIZE];
@@ -231,7 +241,8 @@ int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
     if (out->n && (int64_t)rw_load_be64(header) != s->offset)
         rc =
             rw_scan_is_zero(s->segment->file, s->at + out->n, s->at + s->damage_bytes, &is_certain);
-    out->n = is_certain ? out->n : 0;
+    if (out->n && (!is_certain || has_doubtful_epoch(log, out)))
+        out->n = 0;
     return rc;
 }
 

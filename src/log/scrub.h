@@ -29,7 +29,7 @@ void rw_scrub_seek(struct rw_log *log, struct rw_scrub *s, int64_t offset);
 RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes);
 /* [R] If the damage is one batch with a wrong offset, length or version, which its CRC does not
  * cover, adds that batch to `out` as it was written. */
-RW_MUST int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out);
+RW_MUST int rw_scrub_rebuild(struct rw_log *log, const struct rw_scrub *s, struct rw_buf *out);
 /* [R] The likely base offset of the first damaged batch, if a gap may precede it. Else s->offset.
  */
 int64_t rw_scrub_claimed_offset(struct rw_log *log, const struct rw_scrub *s);

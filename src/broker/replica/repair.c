@@ -248,7 +248,7 @@ static void read_some(struct rw_repair *r, struct rw_log *log)
         return;
     }
     r->claimed = rw_scrub_claimed_offset(log, &r->scrub);
-    const int rc = rw_scrub_rebuild(&r->scrub, &r->batches);
+    const int rc = rw_scrub_rebuild(log, &r->scrub, &r->batches);
     r->code = rc ? rc : RW_E_CORRUPT;
 }
 

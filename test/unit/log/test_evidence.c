@@ -428,7 +428,7 @@ static const struct rw_log_open_args all_synced = {.recovery_point = END};
 static void find_bad_header(struct log_test *t, struct rw_scrub *scrub, struct rw_buf *batch)
 {
     if (rw_scrub_step(t->log, scrub, SECOND_BASE, UINT32_MAX) == RW_E_CORRUPT)
-        assert_int_equal(rw_scrub_rebuild(scrub, batch), RW_OK);
+        assert_int_equal(rw_scrub_rebuild(t->log, scrub, batch), RW_OK);
 }
 
 static bool scrub_finds_damage(struct log_test *t)
@@ -551,6 +551,27 @@ static void a_stray_duplicate_is_not_given_the_offset_of_the_next_batch(void **s
     rw_scrub_deinit(&scrub);
     rw_buf_deinit(&batch);
     log_test_deinit(&t);
+}
+
+static void a_replica_rebuilds_no_header_whose_epoch_would_stay_corrupt(void **state)
+{
+    (void)state;
+    for (int has_manifest = 0; has_manifest < 2; has_manifest++) {
+        struct log_test t;
+        struct rw_scrub scrub = {0};
+        struct rw_buf batch = {0};
+        fill(&t, END);
+        damage(&t, RW_MANIFEST_NAME, has_manifest ? INTACT : CORRUPT);
+        flip(&t, 0, OFFSET_AT, 0x20);
+        flip(&t, 0, EPOCH_AT, 0x40);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
+        find_bad_header(&t, &scrub, &batch);
+        assert_int_equal(scrub.damage_below, RECORDS);
+        assert_int_equal(batch.n > 0, has_manifest);
+        rw_scrub_deinit(&scrub);
+        rw_buf_deinit(&batch);
+        log_test_deinit(&t);
+    }
 }
 
 static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
@@ -854,6 +875,7 @@ int main(void)
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
         cmocka_unit_test(a_stray_duplicate_is_not_given_the_offset_of_the_next_batch),
+        cmocka_unit_test(a_replica_rebuilds_no_header_whose_epoch_would_stay_corrupt),
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
