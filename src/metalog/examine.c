@@ -200,13 +200,13 @@ static void correct_epochs(const struct rw_epochs *epochs, struct rw_remains *r)
 {
     for (size_t i = 0; i < r->n; i++) {
         struct rw_remains_row *row = &r->rows[i];
-        const struct rw_remains_row *before = i > 0 ? row - 1 : NULL;
-        const struct rw_remains_row *after = i + 1 < r->n ? row + 1 : NULL;
-        const bool breaks_order = (before && before->mark.epoch > row->mark.epoch) ||
-                                  (after && after->mark.epoch < row->mark.epoch);
+        const bool is_first = i == 0;
+        const bool is_last = i + 1 == r->n;
+        const bool breaks_order = (!is_first && row[-1].mark.epoch > row->mark.epoch) ||
+                                  (!is_last && row[1].mark.epoch < row->mark.epoch);
         const int32_t epoch = rw_epochs_at(epochs, row->base);
-        if (!breaks_order || epoch < 0 || (before && !fits(epochs, before)) ||
-            (after && !fits(epochs, after)))
+        if (!breaks_order || epoch < 0 || (!is_first && !fits(epochs, row - 1)) ||
+            (!is_last && !fits(epochs, row + 1)))
             continue;
         row->mark.epoch = epoch;
         rw_batch_set_leader_epoch(r->batches.p + row->at, epoch);
