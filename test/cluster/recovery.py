@@ -816,6 +816,8 @@ def _():
             c.write("t", written[-1:])
         with ailing(c[2], "openat", "error=EMFILE", [folder]):
             until(lambda: "not closed cleanly" in c[2].log() or not is_open(), "it stays open")
+            c[2].pause()  # a call that strace is changing when it ends would fail with ENOSYS
+        c[2].resume()
         return "not closed cleanly" in c[2].log()
 
     c = Cluster(rollway_log_idle_ms=500, rollway_scrub_bytes_per_second=0)
