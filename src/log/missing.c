@@ -84,8 +84,8 @@ void rw_log_report_missing(struct rw_log *log, struct rw_range range)
         rw_log_note_unread_producers(log, range.from);
 }
 
-/* Only the lost batches could have shown a corrupt offset. A replica is copied again, but this is
- * the last copy of a batch that is almost certainly right, so it stays. */
+/* Only the lost batches could have shown a corrupt offset. The batch is almost certainly right
+ * and may be the last copy, so it stays. A replica is copied again when another one can lead. */
 static void report_unconfirmed_offset(struct rw_log *log, const struct rw_segment *s)
 {
     bool follows_gap = false;
@@ -106,7 +106,7 @@ void rw_log_look_for_missing_segments(struct rw_log *log)
     for (size_t i = 0; i + 1 < log->segments_n; i++) {
         const struct rw_range between = {log->segments[i]->found_end, log->segments[i + 1]->base};
         if (between.below > start && rw_log_lacks(log, between)) {
-            if (!log->is_replica && !log->contiguous && !rw_log_has_damage_in(log, between))
+            if (!log->contiguous && !rw_log_has_damage_in(log, between))
                 report_unconfirmed_offset(log, log->segments[i]);
             rw_log_report_missing(log, between);
         } else {

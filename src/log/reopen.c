@@ -8,6 +8,8 @@
 #include "log/splice.h"
 #include "log/state.h"
 
+enum { SCAN_BYTES = 64 << 10 };
+
 static int open_in_place_of(struct rw_log **log, struct rw_log_open_args args)
 {
     struct rw_log *old = *log;
@@ -210,6 +212,28 @@ static int open_former(const struct rw_env *env, const char *dir, struct rw_uuid
     return rc ? rc : rw_log_open(env, ret_path->s, &config, &args, ret_log);
 }
 
+/* Ends the range before the first batch whose offset is in doubt. Only the next batch can show
+ * that an offset after a gap is too high, so the last batch of a truncated segment is given only to
+ * a caller that asks for its very offset. */
+static int keep_confirmed_batches(struct rw_log *former, int64_t offset, struct rw_log_range *range)
+{
+    struct rw_scan scan;
+    const struct rw_segment *s = range->hold;
+    const int64_t below = rw_log_segment_end(former, rw_log_segment_at(former, s->base));
+    uint64_t end = range->at;
+    int rc = 1;
+    rw_log_scan(former, s, range->at, s->size, below, NULL, SCAN_BYTES, &scan);
+    while (end < range->at + range->n && (rc = rw_scan_next(&scan)) == 1) {
+        if (scan.batch.base_offset > offset && scan.next == s->size && scan.offset < below)
+            break;
+        end = scan.next;
+        offset = scan.offset;
+    }
+    rw_scan_deinit(&scan);
+    range->n = (size_t)(end - range->at);
+    return rw_read_has_failed(rc) ? rc : range->n ? RW_OK : RW_E_CORRUPT;
+}
+
 int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
                        struct rw_log_range *ret_range, int64_t *ret_dropped_below)
 {
@@ -219,6 +243,8 @@ int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
     if (rc)
         return rc;
     rc = rw_log_read_unchecked(former, offset, INT64_MAX, max_bytes, true, ret_range);
+    if (!rc && ret_range->n && (rc = keep_confirmed_batches(former, offset, ret_range)) != RW_OK)
+        rw_log_range_release(ret_range);
     if (!rc)
         *ret_dropped_below = rw_log_dropped_below(former);
     (void)rw_log_close(former, false); /* it was only read */

@@ -779,26 +779,61 @@ static void count_unconfirmed(struct rw_diag *d, const struct rw_diag_line *line
     unconfirmed_warnings += strstr(line->msg, "cannot confirm the offsets") != NULL;
 }
 
+/* A compacted log whose first segment has lost all but its first batch. */
+static void fill_and_truncate_compacted(struct log_test *t)
+{
+    struct rw_path path;
+    fill(t, END);
+    t->config.cleanup_compact = true;
+    open_log(t, all_synced);
+    assert_int_equal(rw_log_admit_gaps_durably(t->log, SECOND_BASE), RW_OK);
+    log_test_close(t, true);
+    assert_int_equal(rw_path_of(&path, t->dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    rw_sim_disk_shorten(t->disk, path.s, (uint64_t)t->config.segment_bytes / PER_SEGMENT);
+}
+
 static void a_single_broker_warns_of_a_gap_before_missing_records(void **state)
 {
     (void)state;
     struct rw_diag diag = {.write = count_unconfirmed, .min_level = RW_WARN};
     struct log_test t;
-    struct rw_path path;
     for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
-        fill(&t, END);
-        t.config.cleanup_compact = true;
-        open_log(&t, all_synced);
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE), RW_OK);
-        log_test_close(&t, true);
-        assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
-        rw_sim_disk_shorten(t.disk, path.s, (uint64_t)t.config.segment_bytes / PER_SEGMENT);
+        fill_and_truncate_compacted(&t);
         if (is_flipped)
             flip(&t, 0, OFFSET_AT, 4);
         unconfirmed_warnings = 0;
         t.env.diag = &diag;
         open_log(&t, all_synced);
         assert_int_equal(unconfirmed_warnings, is_flipped);
+        log_test_deinit(&t);
+    }
+}
+
+/* The offset of the first batch that the former copy gives, or an error. */
+static int64_t read_former(struct log_test *t, int64_t offset)
+{
+    struct rw_log_range range = {0};
+    int64_t dropped_below;
+    const int rc = rw_log_read_former(t->log, offset, UINT32_MAX, &range, &dropped_below);
+    const int64_t first = rc ? rc : range.first_offset;
+    rw_log_range_release(&range);
+    return first;
+}
+
+/* A leader would take the gap for compaction, and replace its corrupt batch with an empty one. */
+static void a_former_copy_does_not_vouch_for_a_gap_before_missing_records(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
+        fill_and_truncate_compacted(&t);
+        if (is_flipped)
+            flip(&t, 0, OFFSET_AT, RECORDS);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .synced = END});
+        assert_int_equal(rw_log_reset_aside(&t.log, 0), RW_OK);
+        assert_int_equal(read_former(&t, 0), is_flipped ? RW_E_CORRUPT : 0);
+        assert_int_equal(read_former(&t, RECORDS), is_flipped ? RECORDS : RW_E_CORRUPT);
+        assert_int_equal(read_former(&t, SECOND_BASE), SECOND_BASE);
         log_test_deinit(&t);
     }
 }
@@ -887,6 +922,7 @@ int main(void)
         cmocka_unit_test(an_empty_checkpoint_casts_no_doubt_on_deleted_batches),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
+        cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
