@@ -209,6 +209,7 @@ static void correct_epochs(const struct rw_epochs *epochs, struct rw_remains *r)
             (!is_last && !fits(epochs, row + 1)))
             continue;
         row->mark.epoch = epoch;
+        r->corrected_epochs++;
         rw_batch_set_leader_epoch(r->batches.p + row->at, epoch);
     }
 }

@@ -33,6 +33,7 @@ struct rw_remains {
     bool is_last_epoch_unknown;
     int32_t checkpoint_epoch;
     int corrected; /* batches with a single bit flip */
+    int corrected_epochs;
 };
 
 struct rw_gap {

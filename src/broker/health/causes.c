@@ -51,9 +51,10 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
                                         "replace it in the key store or trust store"},
     [RW_TROUBLE_CLOCK_DIFFERS] = {"clock_differs", RW_WARN, "the clock differs from the others'",
                                   "set the clock, and keep it by NTP"},
-    [RW_TROUBLE_METADATA_FORKED] = {"metadata_forked", RW_ERROR, "the metadata log has forked",
-                                    "stop this node and keep its files; find out which voters have "
-                                    "the right log"},
+    [RW_TROUBLE_METADATA_FORKED] =
+        {"metadata_forked", RW_ERROR, "the metadata log has forked",
+         "stop this node; if no other has this fault, move "
+         "__cluster_metadata-0 out of its data directory, keep that, and start it"},
     [RW_TROUBLE_METADATA_DAMAGED] =
         {"metadata_damaged", RW_ERROR, "the metadata log has damage that is not repaired",
          "keep this node running, start the other voters, and check the disk; if no voter has the "

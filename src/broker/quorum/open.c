@@ -251,6 +251,10 @@ static int begin_mending(struct rw_quorum *q, const struct rw_broker_config *b,
         return refuse_damage(b, found, ret_err);
     if (!q->broker->store)
         return RW_OK;
+    if (found->corrected_epochs > 0)
+        rw_diag(q->broker->env->diag, RW_WARN, "quorum",
+                "the repair of the metadata log corrects corrupt leader epochs",
+                rw_kv_int("batches", found->corrected_epochs));
     /* A power cut must not make the damage look like a torn end. */
     int rc = sync_mark(q, b);
     if (rc)

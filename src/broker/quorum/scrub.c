@@ -31,7 +31,7 @@ bool rw_quorum_doubts_epochs(struct rw_quorum *q)
     if (!q->has_damage)
         rw_trouble_begin(q->broker, RW_TROUBLE_METADATA_DAMAGED, "",
                          "nothing confirms the leader epochs in %s; a snapshot replaces it when "
-                         "this node has caught up",
+                         "this node has caught up, unless it differs from the leader's log",
                          q->store.dir);
     q->has_damage = true;
     return true;

@@ -276,6 +276,7 @@ static void a_repair_does_not_keep_a_corrupt_epoch(void **state)
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, EPOCH_AT, 1), RW_OK);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 6, 1), RW_OK);
     struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_int_equal(damaged.corrected_epochs, 1);
     assert_int_equal(rw_remains_fill(&damaged, &good), RW_OK);
     assert_true(rw_remains_are_whole(&damaged));
     assert_memory_equal(damaged.batches.p, good.batches.p, good.batches.n);
