@@ -94,6 +94,7 @@ broker_lib = static_library('rw_broker',
   # peer
   'peer/peer.c',
   'peer/connector.c',
+  'peer/piece.c',
   'peer/login.c',
 
   # partition

@@ -233,7 +233,8 @@ static void size_next_piece(struct rw_uplink *u)
     if (f->call.was_local) /* there is no link, and it may have waited for long */
         f->piece = (struct rw_piece){0};
     else
-        rw_piece_took(&f->piece, rw_shard_now_us(u->zero) - f->sent_us, f->call.base.timeout_us);
+        rw_piece_took(&f->piece, &f->call.base, rw_shard_now_us(u->zero) - f->sent_us,
+                      f->call.base.timeout_us);
 }
 
 static void fetched(struct rw_node_request *c)

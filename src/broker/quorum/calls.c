@@ -377,7 +377,7 @@ static void call_ended(struct rw_node_request *call)
     struct rw_quorum *q = c->quorum;
     const int16_t error = (int16_t)(call->code ? 0 : read_reply(c));
     if (call->api_key == RW_API_FETCH || call->api_key == RW_API_FETCH_SNAPSHOT)
-        rw_piece_took(&q->piece, rw_shard_now_us(q->shard) - c->sent_us,
+        rw_piece_took(&q->piece, call, rw_shard_now_us(q->shard) - c->sent_us,
                       q->raft.settings.fetch_timeout_us);
     if (call->code == RW_OK)
         note_stranger(q, &c->to, error);

@@ -22,7 +22,7 @@ static void send_request(struct rw_download *d, int16_t api_key, int16_t version
 static struct rw_download *note_end_of(struct rw_node_request *call)
 {
     struct rw_download *d = RW_CONTAINER(call, struct rw_download, call.base);
-    rw_piece_took(&d->piece, rw_shard_now_us(d->shard) - d->sent_us, d->timeout_us);
+    rw_piece_took(&d->piece, call, rw_shard_now_us(d->shard) - d->sent_us, d->timeout_us);
     return d;
 }
 

@@ -33,7 +33,7 @@ test('broker/journal files', executable('test_broker_journal_file', 'test_journa
 test('broker/summaries', executable('test_broker_summaries', 'test_summaries.c',
   dependencies: [broker, sim, dep_cmocka]))
 
-foreach name : ['gaps', 'clocks', 'cold_follow', 'masks', 'placement', 'to_leaders']
+foreach name : ['gaps', 'clocks', 'cold_follow', 'masks', 'piece', 'placement', 'to_leaders']
   test('broker/' + name, executable('test_broker_' + name, 'test_' + name + '.c',
     dependencies: [broker, dep_cmocka]))
 endforeach
