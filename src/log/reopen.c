@@ -5,6 +5,7 @@
 #include "base/order.h"
 #include "log/checkpoint.h"
 #include "log/damage.h"
+#include "log/recover_segment.h"
 #include "log/splice.h"
 #include "log/state.h"
 
@@ -212,41 +213,57 @@ static int open_former(const struct rw_env *env, const char *dir, struct rw_uuid
     return rc ? rc : rw_log_open(env, ret_path->s, &config, &args, ret_log);
 }
 
-/* Ends the range before the first batch whose offset is in doubt. Only the next batch can show
- * that an offset after a gap is too high, so the last batch of a truncated segment is given only to
- * a caller that asks for its very offset. */
-static int keep_confirmed_batches(struct rw_log *former, int64_t offset, struct rw_log_range *range)
+/* Only the next batch can show that an offset after a gap is too high, and the last batch of a
+ * truncated segment has none. */
+static int confirm_offset(const struct rw_segment *s, const struct rw_scan *scan, bool *ret_is_sure)
+{
+    bool follows_gap = false;
+    const bool is_before_loss = scan->next == s->size && scan->offset < scan->below;
+    const int rc =
+        is_before_loss ? rw_log_is_gap_before(s, scan->batch.base_offset, &follows_gap) : RW_OK;
+    *ret_is_sure = !follows_gap;
+    return rc;
+}
+
+/* Ends the range before the first batch whose offset is in doubt, unless that very offset was asked
+ * for. */
+static int keep_confirmed_batches(struct rw_log *former, int64_t offset, struct rw_log_range *range,
+                                  bool *ret_is_confirmed)
 {
     struct rw_scan scan;
     const struct rw_segment *s = range->hold;
     const int64_t below = rw_log_segment_end(former, rw_log_segment_at(former, s->base));
     uint64_t end = range->at;
-    int rc = 1;
+    bool is_sure = true;
+    int rc = RW_OK;
     rw_log_scan(former, s, range->at, s->size, below, NULL, SCAN_BYTES, &scan);
-    while (end < range->at + range->n && (rc = rw_scan_next(&scan)) == 1) {
-        if (scan.batch.base_offset > offset && scan.next == s->size && scan.offset < below)
+    while (!rc && end < range->at + range->n && (rc = rw_scan_next(&scan)) == 1) {
+        rc = confirm_offset(s, &scan, &is_sure);
+        if (rc || (!is_sure && scan.batch.base_offset != offset))
             break;
         end = scan.next;
-        offset = scan.offset;
     }
     rw_scan_deinit(&scan);
+    *ret_is_confirmed = is_sure || end < scan.next;
     range->n = (size_t)(end - range->at);
     return rw_read_has_failed(rc) ? rc : range->n ? RW_OK : RW_E_CORRUPT;
 }
 
 int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
-                       struct rw_log_range *ret_range, int64_t *ret_dropped_below)
+                       struct rw_log_range *ret_range, struct rw_former_read *ret_read)
 {
     struct rw_path path;
     struct rw_log *former;
     int rc = open_former(log->env, log->dir, log->topic_id, &path, &former);
     if (rc)
         return rc;
+    *ret_read = (struct rw_former_read){.dropped_below = rw_log_dropped_below(former)};
     rc = rw_log_read_unchecked(former, offset, INT64_MAX, max_bytes, true, ret_range);
-    if (!rc && ret_range->n && (rc = keep_confirmed_batches(former, offset, ret_range)) != RW_OK)
-        rw_log_range_release(ret_range);
-    if (!rc)
-        *ret_dropped_below = rw_log_dropped_below(former);
+    if (!rc && ret_range->n) {
+        rc = keep_confirmed_batches(former, offset, ret_range, &ret_read->is_confirmed);
+        if (rc)
+            rw_log_range_release(ret_range);
+    }
     (void)rw_log_close(former, false); /* it was only read */
     return rc;
 }

@@ -285,6 +285,35 @@ def _():
     same([("kept", "alive")], keys_of(c))
 
 
+@scenario("a leader does not take a former copy's unconfirmed offset", long=True)
+def _():
+    c = Cluster(log_cleaner_backoff_ms=50)
+    c.create("t", [(1, 2, 3)], cleanup_policy="compact", segment_bytes=16384,
+             min_cleanable_dirty_ratio=0.01, min_insync_replicas=1)
+    for key, value in [("a", "first"), ("b", "outdated"), ("b", "alive")]:
+        c.write("t", [value], key=key)
+
+    def are_compacted():
+        c.write("t", ["x" * 10000], key="filler")
+        return all(b"outdated" not in content(node) for node in c.brokers)
+    until(are_compacted, "no compaction")
+    for node in (3, 2, 1):
+        c[node].stop()
+    step("broker 2 has only the first batch, at the offset where the leader's corruption begins")
+    first = content(c[2]).partition(b"first")[0] + b"first\0"
+    with open(c[2].segments("t")[0], "wb") as f:
+        f.write((1).to_bytes(8, "big") + first[8:])
+    make_former_copy(c[2])
+    overwrite(c[1], "alive", 0, 1)
+    c[1].start()
+    c[2].start()
+    c[2].says("cannot copy a partition")
+    c[3].start()
+    c.settled("t")
+    records = [(r.offset, r.value) for r in c.read("t") if r.key != "filler"]
+    same([(0, "first"), (2, "alive")], records)
+
+
 @scenario("a value that a repair brings back goes again before its tombstone")
 def _():
     c = leave_only_a_former_copy(3600000, [("deleted", None)])

@@ -42,6 +42,7 @@ static void read_batches(struct rw_fan *fan, struct rw_fan_item *item)
 {
     struct repair_fetch *f = repair_fetch_of(item);
     struct rw_log *log = item->partition->log;
+    struct rw_former_read former;
     (void)fan;
     int rc = f->offset < rw_log_end(log)
                  ? rw_log_read(log, f->offset, INT64_MAX, f->max_bytes, true, &f->range)
@@ -50,9 +51,12 @@ static void read_batches(struct rw_fan *fan, struct rw_fan_item *item)
         rc = RW_E_IO;
     f->row.from_offset = rw_log_dropped_below(log); /* after the read: a pass may have run */
     if (f->range.n == 0 && f->has_former &&
-        rw_log_read_former(log, f->offset, f->max_bytes, &f->range, &f->row.from_offset) == RW_OK &&
+        rw_log_read_former(log, f->offset, f->max_bytes, &f->range, &former) == RW_OK &&
         f->range.n) {
-        f->row.is_former_copy = true;
+        /* A leader splices in a former copy's batches unseen. Any other batch of a compacted log
+         * must match the corrupt one that it replaces. */
+        f->row.is_former_copy = former.is_confirmed;
+        f->row.from_offset = former.dropped_below;
         f->row.high_watermark = 0;
         rc = RW_OK;
     }

@@ -809,13 +809,15 @@ static void a_single_broker_warns_of_a_gap_before_missing_records(void **state)
     }
 }
 
-/* The offset of the first batch that the former copy gives, or an error. */
+enum { UNCONFIRMED = INT32_MAX };
+
+/* The offset of the first batch that the former copy gives, UNCONFIRMED, or an error. */
 static int64_t read_former(struct log_test *t, int64_t offset)
 {
     struct rw_log_range range = {0};
-    int64_t dropped_below;
-    const int rc = rw_log_read_former(t->log, offset, UINT32_MAX, &range, &dropped_below);
-    const int64_t first = rc ? rc : range.first_offset;
+    struct rw_former_read former;
+    const int rc = rw_log_read_former(t->log, offset, UINT32_MAX, &range, &former);
+    const int64_t first = rc ? rc : former.is_confirmed ? range.first_offset : UNCONFIRMED;
     rw_log_range_release(&range);
     return first;
 }
@@ -832,7 +834,7 @@ static void a_former_copy_does_not_vouch_for_a_gap_before_missing_records(void *
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .synced = END});
         assert_int_equal(rw_log_reset_aside(&t.log, 0), RW_OK);
         assert_int_equal(read_former(&t, 0), is_flipped ? RW_E_CORRUPT : 0);
-        assert_int_equal(read_former(&t, RECORDS), is_flipped ? RECORDS : RW_E_CORRUPT);
+        assert_int_equal(read_former(&t, RECORDS), is_flipped ? UNCONFIRMED : RW_E_CORRUPT);
         assert_int_equal(read_former(&t, SECOND_BASE), SECOND_BASE);
         log_test_deinit(&t);
     }
