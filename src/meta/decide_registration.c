@@ -70,10 +70,18 @@ static bool stopped_cleanly(const struct rw_meta_broker *known, const request *i
     return known && in->previous_broker_epoch == known->epoch;
 }
 
-/* A request may be the late one of a process that is dead by now. Who asks again lives. */
+/* A delayed request of a dead process would make its successor exit. But it cannot name the
+ * successor's epoch, which a refusal tells. Kafka and earlier versions name none. */
+static bool may_be_outdated(const struct rw_meta_broker *known, const request *in)
+{
+    return known && in->replaced_epoch != 0 && in->replaced_epoch != known->epoch &&
+           !stopped_cleanly(known, in);
+}
+
+/* For a broker that names no epoch, a second request is the best evidence that it is alive. */
 static bool asks_again(struct rw_session *s, const request *in)
 {
-    const bool is_known = rw_uuid_eq(s->rival, in->incarnation_id);
+    const bool is_known = in->replaced_epoch != 0 || rw_uuid_eq(s->rival, in->incarnation_id);
     s->rival = in->incarnation_id;
     return is_known;
 }
@@ -93,6 +101,8 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     if (is_too_old(r->meta, in) || rw_meta_would_ignore_guard(r->meta, in) ||
         rw_meta_would_ignore_mark(r->meta, in))
         return RW_KERR_UNSUPPORTED_VERSION;
+    if (may_be_outdated(known, in))
+        return RW_KERR_DUPLICATE_BROKER_REGISTRATION;
     if (!known || !s || s->has_ended || stopped_cleanly(known, in))
         return 0;
     const bool same_disk = rw_uuid_eq(rw_meta_directory_of(r->meta, known->id), directory_in(in));
@@ -201,6 +211,8 @@ int rw_decide_registration(const struct rw_roster *r, bool is_own, const request
     out->error_code = check_request(r->policy, in);
     if (!out->error_code && !is_own && !is_retry)
         out->error_code = check_other(r, known, in);
+    if (known && out->error_code == RW_KERR_DUPLICATE_BROKER_REGISTRATION)
+        out->broker_epoch = known->epoch;
     if (out->error_code)
         return RW_OK;
     struct rw_session *s =

@@ -341,6 +341,11 @@ static void registration_answered(struct rw_node_request *c)
     } else if (is_own_failure(&m->call)) {
         rw_uplink_fail(u, c->code, "cannot write the metadata log in %s: %s", u->config->log_dirs,
                        rw_code_text(c->code));
+    } else if (c->code == RW_OK && out->error_code == RW_KERR_DUPLICATE_BROKER_REGISTRATION &&
+               out->broker_epoch > 0 && out->broker_epoch != m->replaced_epoch) {
+        m->replaced_epoch = out->broker_epoch;
+        ask_again_in(u, 0);
+        return;
     } else if (c->code == RW_OK && out->error_code) {
         rw_registration_refused(u, out->error_code);
     } else if (c->code == RW_OK) {

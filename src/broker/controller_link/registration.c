@@ -72,6 +72,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     const bool has_all_it_had = store->was_clean && rw_summaries_are_whole(store->summaries);
     r->previous_broker_epoch = has_all_it_had ? rw_log_dir_broker_epoch(store->dir) : -1;
     r->applied_offset = u->follower.applied_before;
+    r->replaced_epoch = u->member.replaced_epoch > 0 ? u->member.replaced_epoch : -1;
     r->listeners = m->listeners;
     for (size_t i = 0; i < u->config->n_listeners; i++)
         if (u->config->listeners[i].kind != RW_LISTENER_CONTROLLER &&

@@ -95,7 +95,8 @@ struct rw_uplink {
         enum rw_stage stage;
         struct rw_uuid incarnation;
         int64_t epoch;
-        int16_t refusal; /* the controller's last answer to the registration */
+        int64_t replaced_epoch; /* of the registration that this process wants to replace */
+        int16_t refusal;        /* the controller's last answer to the registration */
         int64_t refused_since_us, drains_by_us, leaves_by_us, answer_by_us;
         int64_t asked_us, took_us; /* of the last heartbeat */
         bool has_started, has_failed;

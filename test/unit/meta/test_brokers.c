@@ -151,6 +151,25 @@ static void nor_one_whose_session_has_expired(void **test_state)
     assert_int_equal(register_with(c, in), 0); /* a retry shows that its sender is alive */
 }
 
+static void nor_do_several_late_ones_that_name_an_older_epoch(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct rw_broker_registration_request dead = registration(c, 1), live = registration(c, 1);
+    struct rw_broker_registration_response refusal = {0};
+    crash(c, 1);
+    const struct rw_roster r = roster(c);
+    live.replaced_epoch = -1;
+    commit(c, rw_decide_registration(&r, false, &live, &refusal, &c->rig.list));
+    assert_int_equal(refusal.error_code, RW_KERR_DUPLICATE_BROKER_REGISTRATION);
+    dead.replaced_epoch = live.replaced_epoch = refusal.broker_epoch;
+    assert_int_equal(register_with(c, live), 0);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(register_with(c, dead), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
+        c->now_us += SESSION_US / 2;
+    }
+    assert_int_equal(register_with(c, live), 0); /* the response was lost */
+}
+
 static void a_leader_stops_when_all_know_its_successor(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -227,6 +246,7 @@ int main(void)
         WITH(three_brokers, a_new_process_is_taken_where_the_old_one_has_surely_ended),
         WITH(three_brokers, a_late_registration_does_not_displace_a_process_that_starts),
         WITH(three_brokers, nor_one_whose_session_has_expired),
+        WITH(three_brokers, nor_do_several_late_ones_that_name_an_older_epoch),
         WITH(three_brokers, a_leader_stops_when_all_know_its_successor),
         WITH(no_brokers, a_node_alone_gets_a_new_epoch_only_after_a_crash),
         WITH(three_brokers, an_unregistered_broker_leads_nothing),
