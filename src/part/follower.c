@@ -105,7 +105,9 @@ static bool make_ready(const struct step *s)
 {
     if (s->f->state != RW_FOLLOWER_FETCHING || s->part->offline || s->facts->is_held)
         return false;
-    if (s->facts->is_being_written || s->facts->is_recovering) {
+    /* The stored summary of an earlier replica would make a missing directory look like a loss. */
+    const bool needs_directory = s->f->is_adding && s->facts->lacks_directory;
+    if (s->facts->is_being_written || s->facts->is_recovering || needs_directory) {
         enter(s, RW_FOLLOWER_OPENING, RW_FOLLOWER_AWAIT_LOG);
         return false;
     }

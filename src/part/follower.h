@@ -111,6 +111,7 @@ struct rw_follower_facts {
     bool is_held;     /* by a pause, which a throttle may begin in any state */
     bool is_streamed; /* its leader of this epoch sends on, and has no news of it to get */
     bool is_disk_full;
+    bool lacks_directory;  /* it has never had a record */
     bool needs_seed;       /* from the bucket */
     bool has_stepped_back; /* with a hole: the controller does not count on it */
     bool must_not_fetch;   /* with a hole: a fetch could get it into the ISR */

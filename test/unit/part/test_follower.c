@@ -250,6 +250,21 @@ static void test_a_compacted_log_is_filled_by_one_leader(void **state)
     assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_TOMBSTONES);
 }
 
+static void test_an_added_replica_makes_its_directory_before_it_can_join_the_isr(void **state)
+{
+    (void)state;
+    begin_in(RW_FOLLOWER_FETCHING);
+    part.end = part.durable = part.high_watermark = 0;
+    facts.lacks_directory = true;
+    assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH); /* of a new topic */
+    event.is_adding = true;
+    step(RW_FOLLOWER_ASSIGNED);
+    assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_AWAIT_LOG);
+    facts.lacks_directory = false;
+    step(RW_FOLLOWER_WAIT_ENDED);
+    assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+}
+
 /* The second leader may have dropped the tombstones of keys that the first has sent. */
 static void test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader(void **state)
 {
@@ -299,6 +314,7 @@ int main(void)
         cmocka_unit_test(test_a_candidate_keeps_a_log_that_may_miss_tombstones),
         cmocka_unit_test(test_a_corrupt_log_is_kept_until_the_new_leader_serves),
         cmocka_unit_test(test_a_compacted_log_is_filled_by_one_leader),
+        cmocka_unit_test(test_an_added_replica_makes_its_directory_before_it_can_join_the_isr),
         cmocka_unit_test(test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader),
         cmocka_unit_test(test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again),
     };
