@@ -543,6 +543,15 @@ static bool has_damage_between_epochs(const struct rw_log *log, int64_t from)
     return false;
 }
 
+/* The checkpoint has the epochs of all that the log has synced. Later records were durable only in
+ * the journal, so if they are lost and no batch follows, they may have had a later epoch. */
+static bool has_lost_unsynced_end(const struct recovery *r, const struct rw_log_open_args *args)
+{
+    const int64_t end = atomic_load(&r->log->end);
+    return end > rw_max(args->recovery_point, r->verdict.sealed_below) &&
+           rw_log_has_damage_in(r->log, (struct rw_range){end - 1, end});
+}
+
 /* Of epochs that were read from the batches from this offset on. Under a lazy flush policy or on a
  * full disk the checkpoint may lack the latest ones, but they must still ascend. A checkpoint that
  * begins after the log start may be from a log whose epochs did decrease under an older release. */
@@ -634,7 +643,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
     if (!rc && is_cache_true && checkpoint.n)
         rc = overlay_epochs(&log->epochs, &checkpoint);
     rw_epochs_deinit(&checkpoint);
-    if (!rc && log->is_replica && has_damage_between_epochs(log, epochs_from))
+    if (!rc && log->is_replica &&
+        (has_damage_between_epochs(log, epochs_from) || has_lost_unsynced_end(r, args)))
         rc = rw_log_demand_copy(log);
     log->may_checkpoint_lag = r->verdict.may_checkpoint_lag && !log->epochs.went_back;
     if (!rc && are_epochs_in_doubt(r, epochs_from))

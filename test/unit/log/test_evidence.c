@@ -771,6 +771,33 @@ static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
     }
 }
 
+/* The second segment was durable only in the journal, which is gone too. */
+static void a_lost_end_that_was_never_synced_may_have_had_a_later_epoch(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_path path;
+    const struct rw_append_args later = {.leader_epoch = 1};
+    for (int is_synced = 0; is_synced < 2; is_synced++) {
+        fill(&t, SECOND_BASE);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .synced = SECOND_BASE});
+        for (int offset = SECOND_BASE; offset <= END; offset += RECORDS)
+            assert_int_equal(produce(&t, 7, offset, later), RW_OK);
+        if (is_synced)
+            assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        log_test_close(&t, false);
+        for (int base = SECOND_BASE; base <= END; base += SECOND_BASE) {
+            assert_int_equal(rw_path_of(&path, t.dir, base, RW_SUFFIX_LOG, NULL), RW_OK);
+            rw_sim_disk_shorten(t.disk, path.s, 0);
+        }
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = END});
+        assert_int_equal(rw_log_end(t.log), END);
+        assert_int_equal(rw_log_latest_epoch(t.log), is_synced);
+        assert_int_equal(rw_log_must_be_copied(t.log), !is_synced);
+        log_test_deinit(&t);
+    }
+}
+
 static int unconfirmed_warnings;
 
 static void count_unconfirmed(struct rw_diag *d, const struct rw_diag_line *line)
@@ -923,6 +950,7 @@ int main(void)
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
         cmocka_unit_test(an_empty_checkpoint_casts_no_doubt_on_deleted_batches),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
+        cmocka_unit_test(a_lost_end_that_was_never_synced_may_have_had_a_later_epoch),
         cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
         cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
