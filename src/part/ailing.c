@@ -25,6 +25,8 @@ bool rw_ailing_leaves(const struct rw_ailing *s)
 
 bool rw_ailing_stays_out(const struct rw_ailing *s)
 {
-    return ((s->ailment && s->ailment != RW_AILMENT_ALONE) || s->is_node_slow) &&
-           s->in_sync >= s->enough;
+    const bool is_own_fault = s->ailment && s->ailment != RW_AILMENT_ALONE;
+    if (is_own_fault && s->would_lead && !has_reason_to_leave(s))
+        return true;
+    return (is_own_fault || s->is_node_slow) && s->in_sync >= s->enough;
 }

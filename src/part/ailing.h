@@ -7,7 +7,8 @@
  *   ails in any way, or its node is slow       the same
  *
  * So it never leaves a partition that only it could serve. It comes back when it is well, and
- * before that if too few are in sync without it.
+ * before that if too few are in sync without it. But if that would make it the leader again, it
+ * waits until it may leave again.
  *
  * A leader that is alone may be well, and its follower sick. Where too few would be left in sync,
  * it hands over instead, and so stays a candidate for the lead.
@@ -36,6 +37,7 @@ struct rw_ailing {
     bool can_hand_over; /* the controller knows how */
     /* By the metadata; handing over does not depend on them. */
     bool leads;
+    bool would_lead; /* as soon as it is in sync, because the leader is in maintenance */
     int32_t in_sync, enough;
 };
 

@@ -9,6 +9,7 @@
 #include "broker/partition/troubles.h"
 #include "meta/apache.h"
 #include "meta/levels.h"
+#include "meta/maintenance.h"
 #include "part/pace.h"
 
 enum {
@@ -191,6 +192,8 @@ static struct rw_ailing facts_of(const struct rw_replica *r, const struct rw_met
     }
     if (m) {
         facts.leads = m->leader == s->replicas->self;
+        facts.would_lead = facts.ailment && rw_meta_in_maintenance(&s->view->meta, m->leader) &&
+                           !rw_meta_in_maintenance(&s->view->meta, s->replicas->self);
         facts.in_sync = m->n_isr;
         facts.enough = rw_pace_enough(part->in_sync_min, m->n_replicas - m->n_adding);
     }

@@ -35,11 +35,28 @@ static void test_a_leader_that_is_alone_hands_over_where_too_few_would_be_left(v
     }
 }
 
+/* Else it would lead for ten seconds at a time, and no other replica could catch up. */
+static void test_it_does_not_return_to_lead_while_it_may_not_leave(void **state)
+{
+    (void)state;
+    struct rw_ailing s = {.ailment = RW_AILMENT_UNREADABLE, .in_sync = 1, .enough = 2};
+    s.left_us = s.now_us = 1;
+    assert_false(rw_ailing_stays_out(&s));
+    s.would_lead = true;
+    assert_true(rw_ailing_stays_out(&s));
+    s.now_us += 10000000;
+    assert_false(rw_ailing_stays_out(&s));
+    s.leads = true;
+    s.in_sync = 2;
+    assert_true(rw_ailing_leaves(&s));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_it_leaves_only_where_others_can_serve),
         cmocka_unit_test(test_a_leader_that_is_alone_hands_over_where_too_few_would_be_left),
+        cmocka_unit_test(test_it_does_not_return_to_lead_while_it_may_not_leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
