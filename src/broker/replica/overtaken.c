@@ -19,6 +19,13 @@ static void yield_to(struct rw_partition *p, struct rw_follower_log follower)
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_OVERTAKEN});
 }
 
+/* A log whose records were all deleted has been written to all the same. */
+static int32_t epoch_of_last_record(const struct rw_partition *p)
+{
+    const int64_t emptied = p->log ? rw_log_emptied_epoch(p->log) : p->summary.emptied_epoch;
+    return emptied > 0 ? (int32_t)emptied : rw_partition_latest_epoch(p);
+}
+
 bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
 {
     const struct rw_meta_partition *m =
@@ -31,7 +38,7 @@ bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
                               .unclean_epoch = m->unclean_epoch,
                               .leader_epoch = p->part.leader_epoch,
                               .compared_broker_epoch = p->replica->compared_broker_epoch,
-                              .own_epoch = rw_partition_latest_epoch(p),
+                              .own_epoch = epoch_of_last_record(p),
                               .own_end = p->part.end,
                               .follower_epoch = follower.latest_epoch,
                               .follower_end = follower.end,
