@@ -1,6 +1,7 @@
 /* Transactions in a log: verification tokens, and the aborted ones against a model. */
 #include "../../property/property.h"
 
+#include "log/checkpoint.h"
 #include "log/damage.h"
 #include "log/path.h"
 #include "log/producers_memo.h"
@@ -256,6 +257,33 @@ static void aborts_survive_power_cuts_truncation_and_retention(void **state)
     for_each_seed(random_history);
 }
 
+/* A roll replaces both files without a sync, and the checksum of an empty index is zero. */
+static void an_emptied_index_hides_no_abort_below_an_older_snapshot(void **state)
+{
+    static const struct entry model[] = {{7, DATA}, {7, ABORT}, {8, DATA}, {8, ABORT}};
+    struct log_test t;
+    struct rw_path path;
+    struct rw_log_open_args args = {.resumes = true};
+    (void)state;
+    log_test_init_sim(&t, 1, false);
+    for (; args.recovery_point < 4; args.recovery_point += 2) {
+        if (t.log)
+            log_test_close(&t, true);
+        assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+        append_entry(&t, model[args.recovery_point]);
+        append_entry(&t, model[args.recovery_point + 1]);
+    }
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_TXNINDEX, NULL), RW_OK);
+    assert_int_equal(rw_file_replace(&t.env, path.s, "", 0, true), RW_OK);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_TXNCRC, NULL), RW_OK);
+    assert_int_equal(rw_file_replace(&t.env, path.s, (const uint8_t[4]){0}, 4, true), RW_OK);
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+    compare_with_model(t.log, model);
+    log_test_deinit(&t);
+}
+
 /* The index of the first abort is on the disk, and may come back in place of that of both. */
 static void a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none(void **state)
 {
@@ -332,6 +360,7 @@ int main(void)
         cmocka_unit_test(a_marker_outdates_the_token),
         cmocka_unit_test(a_memo_does_not_reject_a_marker_that_was_truncated),
         cmocka_unit_test(a_marker_that_was_overtaken_leaves_the_next_transaction_open),
+        cmocka_unit_test(an_emptied_index_hides_no_abort_below_an_older_snapshot),
         cmocka_unit_test(a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none),
         cmocka_unit_test(a_corrupt_offset_after_a_range_hides_no_aborted_transaction),
         property_test(aborts_survive_power_cuts_truncation_and_retention),
