@@ -7,7 +7,8 @@
  *
  *   a fetch names a log that ends later, of a follower      the leader
  *   that cannot be elected yet                              lets it wait, so that it cuts nothing
- *   that can                                                stops writing, and calls itself short
+ *   that has itself stepped back for ten seconds            tells it to cut: it may wait for that
+ *   that can be elected                                     stops writing, and calls itself short
  *   that was there when this leader last did so             tells it to cut: it was not chosen
  *   that has missed an unclean election                     the same: its records were given up
  */
@@ -25,6 +26,7 @@ struct rw_handback {
     int64_t own_end, follower_end;
     int64_t broker_epoch; /* the follower's */
     bool is_electable;
+    int64_t stepped_back_us; /* for how long it has fetched with its directory reported as lost */
 };
 
 enum rw_handback_verdict { RW_HANDBACK_NO, RW_HANDBACK_LATER, RW_HANDBACK_NOW };

@@ -26,6 +26,21 @@ static int32_t epoch_of_last_record(const struct rw_partition *p)
     return emptied > 0 ? (int32_t)emptied : rw_partition_latest_epoch(p);
 }
 
+/* A corrupt replica returns only after a response to its fetch has let it begin its log anew. */
+static int64_t time_stepped_back(struct rw_partition *p, const struct rw_meta_partition *m,
+                                 struct rw_follower_log follower)
+{
+    const int32_t at = rw_meta_index_of(m->replicas, m->n_replicas, follower.id);
+    const struct rw_meta_broker *broker = rw_meta_broker(&p->shard->view->meta, follower.id);
+    struct rw_stepped_back *s = &p->replica->stepped_back;
+    const int64_t now_us = rw_shard_now_us(p->shard);
+    if (at < 0 || !rw_directory_is_lost(m, at) || !rw_meta_is_active(broker))
+        return 0;
+    if (s->leader_epoch != p->part.leader_epoch || s->broker_epoch < broker->epoch)
+        *s = (struct rw_stepped_back){p->part.leader_epoch, broker->epoch, now_us};
+    return now_us - s->since_us;
+}
+
 bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
 {
     const struct rw_meta_partition *m =
@@ -43,7 +58,8 @@ bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
                               .follower_epoch = follower.latest_epoch,
                               .follower_end = follower.end,
                               .broker_epoch = follower.broker_epoch,
-                              .is_electable = known->live_epoch == follower.broker_epoch});
+                              .is_electable = known->live_epoch == follower.broker_epoch,
+                              .stepped_back_us = time_stepped_back(p, m, follower)});
     if (verdict == RW_HANDBACK_NOW)
         yield_to(p, follower);
     return verdict != RW_HANDBACK_NO;

@@ -62,6 +62,10 @@ static void a_follower_waits_until_it_can_be_elected_and_has_one_chance(void **s
     h.is_electable = false;
     h.compared_broker_epoch = 39;
     assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_LATER);
+    h.stepped_back_us = 10000000; /* a corrupt replica waits for the leader in turn */
+    assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_NO);
+    h.stepped_back_us = 9000000;
+    assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_LATER);
     h.compared_broker_epoch = 40;
     assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_NO);
 }
