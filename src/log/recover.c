@@ -134,6 +134,8 @@ static int load_opened(const struct recovery *r, struct rw_segment *s,
     bool scan = !log->read_only && !args->clean && next_base >= args->recovery_point;
     s->may_be_unsynced =
         scan && s->base < args->recovery_point && has_snapshot(log, args->recovery_point);
+    /* A power failure after a roll can leave an empty index and a zeroed checksum, which match. */
+    s->has_txn_file &= !scan || s->aborted.n > 0;
     uint64_t cut_before = log->cut_bytes;
     int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
     if (!rc)

@@ -49,9 +49,7 @@ int rw_segment_load_aborted(struct rw_segment *s, const char *dir, bool read_onl
     if (!rc)
         rc = rw_txn_index_decode(&s->aborted, rw_slice(bytes.p, bytes.n));
     rw_buf_deinit(&bytes);
-    /* A power failure after a roll can leave an empty index and a checksum of zeros, which match.
-     */
-    s->has_txn_file = rc == RW_OK && s->aborted.n > 0;
+    s->has_txn_file = rc == RW_OK;
     if (rc != RW_E_CORRUPT && rc != RW_E_TOO_BIG)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     s->aborted_lost_from = s->base;

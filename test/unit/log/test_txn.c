@@ -257,6 +257,26 @@ static void aborts_survive_power_cuts_truncation_and_retention(void **state)
     for_each_seed(random_history);
 }
 
+static void reject_warning(struct rw_diag *d, const struct rw_diag_line *line)
+{
+    (void)d;
+    fail_msg("%s", line->msg);
+}
+
+static void an_abort_without_records_causes_no_rebuild_after_a_clean_close(void **state)
+{
+    struct rw_diag diag = {.write = reject_warning, .min_level = RW_WARN};
+    struct log_test t;
+    (void)state;
+    log_test_init_sim(&t, 1, false);
+    assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+    append_entry(&t, (struct entry){7, ABORT});
+    log_test_close(&t, true);
+    t.env.diag = &diag;
+    assert_int_equal(log_test_open(&t, true, 1), RW_OK);
+    log_test_deinit(&t);
+}
+
 /* A roll replaces both files without a sync, and the checksum of an empty index is zero. */
 static void an_emptied_index_hides_no_abort_below_an_older_snapshot(void **state)
 {
@@ -360,6 +380,7 @@ int main(void)
         cmocka_unit_test(a_marker_outdates_the_token),
         cmocka_unit_test(a_memo_does_not_reject_a_marker_that_was_truncated),
         cmocka_unit_test(a_marker_that_was_overtaken_leaves_the_next_transaction_open),
+        cmocka_unit_test(an_abort_without_records_causes_no_rebuild_after_a_clean_close),
         cmocka_unit_test(an_emptied_index_hides_no_abort_below_an_older_snapshot),
         cmocka_unit_test(a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none),
         cmocka_unit_test(a_corrupt_offset_after_a_range_hides_no_aborted_transaction),
