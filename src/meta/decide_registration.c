@@ -74,8 +74,8 @@ static bool stopped_cleanly(const struct rw_meta_broker *known, const request *i
  * successor's epoch, which a refusal tells. Kafka and earlier versions name none. */
 static bool may_be_outdated(const struct rw_meta_broker *known, const request *in)
 {
-    return known && in->replaced_epoch != 0 && in->replaced_epoch != known->epoch &&
-           !stopped_cleanly(known, in);
+    return known && known->epoch > 0 && in->replaced_epoch != 0 &&
+           in->replaced_epoch != known->epoch && !stopped_cleanly(known, in);
 }
 
 /* For a broker that names no epoch, a second request is the best evidence that it is alive. */
