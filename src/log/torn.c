@@ -47,10 +47,27 @@ bool rw_scan_may_be_torn(const struct rw_scan *scan)
     return is_zero;
 }
 
+/* A small write that was lost as a whole leaves zeros in place of its batches. */
+static bool ends_in_unwritten_batch(const struct rw_scan *scan, uint64_t from)
+{
+    enum { LENGTH_AT = 8 };
+    uint8_t prefix[RW_BATCH_PREFIX_SIZE];
+    bool is_zero = false;
+    size_t n;
+    for (uint64_t at = from; at + RW_BATCH_HEADER_SIZE <= scan->next;
+         at += sizeof(prefix) + rw_load_be32(prefix + LENGTH_AT)) {
+        if (rw_file_read_at(scan->file, at, prefix, sizeof(prefix), &n) || n < sizeof(prefix))
+            return true;
+        if (rw_load_be32(prefix + LENGTH_AT) == 0)
+            return rw_scan_is_zero(scan->file, at, scan->next, &is_zero) || is_zero;
+    }
+    return false;
+}
+
 /* Such a write may have begun anywhere, so the last bytes of a sector must do. */
 bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from)
 {
-    bool is_zero = false;
+    bool is_zero = ends_in_unwritten_batch(scan, from);
     for (uint64_t end = (from / SECTOR_BYTES + 1) * SECTOR_BYTES; end <= scan->next && !is_zero;
          end += SECTOR_BYTES)
         if (rw_scan_is_zero(scan->file, end - RW_BATCH_PREFIX_SIZE, end, &is_zero))
