@@ -34,6 +34,7 @@ struct rw_log_open_args {
     /* Keeps a resume point (resume.h), and scans from there; else it is removed. With this or
      * is_replica the log is a broker's: it gets a manifest, and checks what it reads. */
     bool resumes;
+    bool was_short;         /* rw_log_was_short(), for a log that has no readable manifest */
     int64_t recovery_point; /* offset from recovery-point-offset-checkpoint; 0 scans everything */
     /* The synced mark is the highest of the recovery point and these two. No intact batch below it
      * is cut. Unlike the recovery point, they also keep offsets below them from being given again.

@@ -439,6 +439,8 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
     rw_log_note_number(log, &log->manifest.epochs_crc, v->epochs_crc);
     log->agreed = (int32_t)rw_min(log->manifest.agreed_epoch, INT32_MAX);
     trust_gaps_below(log);
+    if (args->was_short && r->evidence.manifest_state != RW_FILE_READABLE)
+        rw_log_set_short(log, true);
     /* Only a log without other replicas keeps its missing first segments as damage. */
     if (log->is_replica)
         rw_log_forget_damage(log, (struct rw_range){0, args->start_offset});

@@ -16,6 +16,7 @@ static int open_in_place_of(struct rw_log **log, struct rw_log_open_args args)
     struct rw_log *old = *log;
     args.is_replica = old->is_replica;
     args.resumes = old->resumes;
+    args.was_short = rw_log_was_short(old);
     args.topic_id = old->topic_id;
     args.topic_name = old->topic_name;
     const int rc = rw_log_open(old->env, old->dir, &old->config, &args, log);

@@ -105,32 +105,23 @@ static int take_away(struct rw_partition *p, struct rw_cut cut)
                           : rw_log_truncate(p->work.log, cut.offset);
 }
 
-static int store_short_flag(struct rw_log *log)
-{
-    rw_log_set_short(log, true);
-    return rw_log_store_damage(log);
-}
-
 static void cut_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
     const struct rw_cut cut = p->work.cut;
-    const bool was_short = rw_log_was_short(p->work.log);
     RW_TELL_LISTENERS(p, cutting);
     p->work.code =
         rw_cut_rule(cut.reason).keeps == RW_KEEPS_A_COPY ? keep_copy(p, cut.offset) : RW_OK;
     if (p->work.code == RW_OK && !cut.everything)
         p->work.code = keep_latest_epoch(p, cut.offset);
-    if (p->work.code == RW_OK && was_short)
-        p->work.code = store_short_flag(p->work.log);
+    if (p->work.code == RW_OK && rw_log_was_short(p->work.log))
+        p->work.code = rw_log_store_damage(p->work.log);
     if (p->work.code == RW_OK)
         p->work.code = lower_checkpoints(p, cut.offset);
     if (p->work.code == RW_OK)
         p->work.code = rw_partition_cold_cutting(p);
     if (p->work.code == RW_OK)
         p->work.code = take_away(p, cut);
-    if (p->work.code == RW_OK && was_short) /* the log may have a new directory */
-        p->work.code = store_short_flag(p->work.log);
     p->work.has_former =
         cut.everything ? rw_log_has_former(p->shard->env, p->dir, p->topic_id) : p->work.has_former;
 }

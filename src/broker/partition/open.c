@@ -140,6 +140,7 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
         .start_offset = p->found.is_new ? 0 : p->found.start,
         .is_replica = p->found.has_replicas,
         .resumes = true,
+        .was_short = p->work.has_former, /* a crash may have come before the new log's manifest */
         .topic_id = p->topic_id,
         .topic_name = p->topic,
     };

@@ -376,9 +376,6 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     found.was_short = p->found.was_short = rw_log_was_short(p->log);
-    /* A crash may have come after the log was set aside, and before the new one got the flag. */
-    found.was_short |=
-        kind == RW_PART_RECOVERED && p->work.has_former && found.local_start == found.end;
     /* A repair reopens the log, and that truncates an end which has become unreadable. */
     if (kind == RW_PART_CUT && found.end < p->part.end)
         found.has_lost = p->work.cut.reason == RW_CUT_ANEW || p->work.cut.reason == RW_CUT_MENDING;

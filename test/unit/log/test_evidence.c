@@ -1,6 +1,7 @@
 /* Opens a broker's log whose evidence is missing or corrupt: recovery must not guess. */
 #include "log_test.h"
 
+#include "log/checkpoint.h"
 #include "log/compact/compact.h"
 #include "log/damage.h"
 #include "log/manifest.h"
@@ -596,6 +597,48 @@ static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
     }
 }
 
+static void a_log_inherits_the_short_flag_only_until_it_has_a_manifest(void **state)
+{
+    (void)state;
+    struct log_test t;
+    const struct rw_log_open_args args = {.is_replica = true, .was_short = true};
+    for (int was_short = 0; was_short < 2; was_short++) {
+        fill(&t, END);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true});
+        rw_log_set_short(t.log, was_short);
+        assert_int_equal(rw_log_reset_aside(&t.log, 0), RW_OK);
+        log_test_close(&t, false);
+        open_log(&t, args);
+        assert_int_equal(rw_log_was_short(t.log), was_short);
+        log_test_close(&t, false);
+        damage(&t, RW_MANIFEST_NAME, LOST);
+        open_log(&t, args);
+        assert_true(rw_log_was_short(t.log));
+        log_test_deinit(&t);
+    }
+}
+
+/* Keeping the third batch would make the producer's retry of the second look like a duplicate. */
+static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_path path;
+    struct rw_buf bytes = {0};
+    fill(&t, SECOND_BASE);
+    const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
+    assert_true(2 * size < 512);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_file_load(&t.env, path.s, &bytes), RW_OK);
+    memset(bytes.p + size, 0, size);
+    assert_int_equal(rw_file_replace(&t.env, path.s, bytes.p, bytes.n, true), RW_OK);
+    flip(&t, 0, RW_BATCH_HEADER_SIZE, 1);
+    open_log(&t, (struct rw_log_open_args){.committed = RECORDS});
+    assert_int_equal(rw_log_end(t.log), RECORDS);
+    rw_buf_deinit(&bytes);
+    log_test_deinit(&t);
+}
+
 static void only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair(void **state)
 {
     (void)state;
@@ -943,6 +986,8 @@ int main(void)
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
+        cmocka_unit_test(a_log_inherits_the_short_flag_only_until_it_has_a_manifest),
+        cmocka_unit_test(corruption_does_not_hide_an_unsynced_batch_that_was_lost),
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
         cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
