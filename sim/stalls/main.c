@@ -3,6 +3,7 @@
 #include <string.h>
 #include "base/assert.h"
 #include "broker/partition/partitions.h"
+#include "log/state.h"
 #include "sim/clients/work.h"
 #include "sim/stalls/moves.h"
 #include "sim/stalls/rig.h"
@@ -252,6 +253,33 @@ static void topic_is_replaced(struct rw_sim_node *n)
                  n->id);
 }
 
+/* ---- a former copy does not prove a loss ---- */
+
+/* The replica is a candidate for an election, as it is the first of three to restart. */
+static void empty_replica_has_a_former_copy(struct rw_sim_node *n)
+{
+    struct rw_vfs *vfs = rw_sim_disk_vfs(n->volume.disk);
+    const char *dir = "/data/source-0";
+    struct rw_path former;
+    rw_rig_stop_writers();
+    const struct rw_uuid topic_id = rw_rig_replace_topic();
+    rw_sim_world_run(RW_SIM_SECOND);
+    rw_sim_node_kill(n, false);
+    RW_ASSERT(vfs->ops->mkdir(vfs, dir) == RW_OK); /* a partition without records has none */
+    start_with(n, topic_id);
+    rw_sim_world_run(REPLACED_US);
+    for (int id = 1; id <= RW_RIG_BROKERS; id++)
+        rw_sim_node_kill(rw_sim_node(id), false);
+    RW_ASSERT(rw_log_name_aside(dir, topic_id, "stray", &former) == RW_OK);
+    RW_ASSERT(vfs->ops->mkdir(vfs, former.s) == RW_OK);
+    const struct rw_partition *p = start_with(n, topic_id);
+    for (int64_t us = 0; us < RW_SIM_SECOND; us += 10) {
+        RW_SIM_CHECK(!p->part.was_short, "node %d reports a loss", n->id);
+        rw_sim_world_run(10);
+    }
+    RW_SIM_CHECK(p->damage.has_former, "node %d has not opened its log", n->id);
+}
+
 static const struct script {
     const char *name;
     void (*run)(struct rw_sim_node *victim);
@@ -278,7 +306,8 @@ static const struct script {
                {"a move whose controller vanishes", rw_moves_without_their_controller, true},
                {"the schema registry is isolated", registry_is_isolated, false},
                {"logs are offline at their turn to be scrubbed", logs_miss_their_scrub, true},
-               {"a topic is replaced while a node is down", topic_is_replaced, true}};
+               {"a topic is replaced while a node is down", topic_is_replaced, true},
+               {"an empty replica has a former copy", empty_replica_has_a_former_copy, true}};
 
 int main(int argc, char **argv)
 {

@@ -19,6 +19,7 @@ static struct rig {
         enum rw_rig_acks acks;
         int64_t acked_us;
     } writers[WRITERS];
+    bool are_writers_stopped;
     int n_refused, n_overwritten;
     bool is_acked[RW_RIG_BROKERS][OFFSETS_MAX]; /* by partition and offset */
 } rig;
@@ -92,6 +93,11 @@ static void note_ack(struct writer *w, int64_t offset)
     rig.is_acked[w->partition][offset] = true;
 }
 
+void rw_rig_stop_writers(void)
+{
+    rig.are_writers_stopped = true;
+}
+
 int rw_rig_overwritten(void)
 {
     return rig.n_overwritten;
@@ -103,7 +109,7 @@ static void write_on(struct rw_sim_client *c)
     struct rw_sim_identity nobody = {.id = RW_NO_PRODUCER_ID, .epoch = RW_NO_PRODUCER_EPOCH};
     for (;; rw_sim_sleep(c, rw_sim_between(2 * LOOK_US, 10 * LOOK_US))) {
         struct rw_sim_batch b;
-        if (!believes_to_lead(w))
+        if (rig.are_writers_stopped || !believes_to_lead(w))
             continue;
         rw_arena_reset(&c->arena);
         rw_sim_batch_init(&b, c, &nobody, RW_SIM_SOURCE, 0, (struct rw_sim_tag){0}, 1);

@@ -9,6 +9,7 @@ enum rw_rig_acks { RW_RIG_ACKS_1, RW_RIG_ACKS_ALL, RW_RIG_ACKS };
 /* The brokers are the voters, or node 4 is the only one. Returns when the writers are at work. */
 void rw_rig_begin(uint64_t seed, enum rw_level level, bool has_own_controller);
 void rw_rig_end(void);
+void rw_rig_stop_writers(void);
 
 /* Deletes the topic, creates one of the same name, and returns its id. */
 struct rw_uuid rw_rig_replace_topic(void);

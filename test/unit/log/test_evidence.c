@@ -625,9 +625,14 @@ static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **stat
     struct log_test t;
     struct rw_path path;
     struct rw_buf bytes = {0};
-    fill(&t, SECOND_BASE);
+    create(&t);
     const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
     assert_true(2 * size < 512);
+    t.config.segment_bytes *= 2;
+    rw_log_configure(t.log, &t.config);
+    append_up_to(&t, END);
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
     assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
     assert_int_equal(rw_file_load(&t.env, path.s, &bytes), RW_OK);
     memset(bytes.p + size, 0, size);
