@@ -6,9 +6,10 @@
 
 struct rw_log_listing {
     struct rw_log *log;
-    int64_t *bases; /* of the segments, ascending */
-    int64_t *swaps; /* of the results of an interrupted compaction */
-    size_t bases_n, bases_cap, swaps_n, swaps_cap;
+    int64_t *bases;   /* of the segments, ascending */
+    int64_t *swaps;   /* of the results of an interrupted compaction */
+    int64_t *indexed; /* the bases of the time indexes */
+    size_t bases_n, bases_cap, swaps_n, swaps_cap, indexed_n, indexed_cap;
     int64_t min_cleaned;
     bool has_old_labels, has_own_files, has_lock_file, has_sync_point;
 };
@@ -18,6 +19,8 @@ struct rw_log_listing {
 RW_MUST int rw_log_listing_load(struct rw_log_listing *listing, struct rw_log *log);
 RW_MUST int rw_log_listing_add(struct rw_log_listing *listing, int64_t base);
 void rw_log_listing_deinit(struct rw_log_listing *listing);
+/* missing.c. Doubts a segment that claims the offsets of a lost one whose index remains. */
+RW_MUST int rw_log_check_orphaned_indexes(const struct rw_log_listing *listing);
 
 /* Loads the manifest and the epoch checkpoint into the log. It follows the listing, because a
  * writer in another process changes the manifest before it deletes a segment. */

@@ -37,6 +37,8 @@ static int see_name(void *arg, const char *name)
         return add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
     if (ours && strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_SWAP) == 0)
         return add_offset(&l->swaps, &l->swaps_n, &l->swaps_cap, base);
+    if (ours && strcmp(suffix, RW_SUFFIX_TIMEINDEX) == 0)
+        return add_offset(&l->indexed, &l->indexed_n, &l->indexed_cap, base);
     l->has_own_files |= strstr(name, "rollway-") != NULL;
     l->has_old_labels |= rw_is_old_label(name);
     l->has_lock_file |= strcmp(name, RW_LOCK_NAME) == 0;
@@ -86,6 +88,7 @@ static int take_swap(struct rw_log_listing *l, int64_t base)
         if (l->bases[i] < base || l->bases[i] >= end)
             l->bases[kept++] = l->bases[i];
     l->bases_n = kept;
+    l->indexed_n = 0; /* the swap has removed some */
     return rw_log_listing_add(l, base);
 }
 
@@ -110,4 +113,5 @@ void rw_log_listing_deinit(struct rw_log_listing *l)
 {
     rw_free(l->bases);
     rw_free(l->swaps);
+    rw_free(l->indexed);
 }

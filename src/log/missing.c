@@ -9,6 +9,7 @@
 #include "log/missing.h"
 
 #include "base/order.h"
+#include "log/evidence.h"
 #include "log/recover_segment.h"
 #include "log/state.h"
 
@@ -95,6 +96,37 @@ static void report_unconfirmed_offset(struct rw_log *log, const struct rw_segmen
                 "cannot confirm the offsets of the last batch before the missing records",
                 rw_kv_str("dir", log->dir), rw_kv_int("below", s->found_end),
                 rw_kv_code("result", rc));
+}
+
+/* Compaction removes the indexes of the segments that it merges, but a repair does not. So an index
+ * for `base` counts only if the last batch would end there with one bit flipped. */
+static int check_against_orphan(struct rw_log *log, struct rw_segment *s, int64_t base)
+{
+    struct rw_locate found;
+    const int rc = rw_log_locate(log, s, s->size, s->found_end, base, &found);
+    if (rc || found.at == s->size)
+        return rw_read_has_failed(rc) ? rc : RW_OK;
+    const struct rw_batch *b = &found.batch;
+    const uint64_t flipped = (uint64_t)b->base_offset ^ (uint64_t)(base - b->last_offset_delta - 1);
+    if (rw_batch_last_offset(b) + 1 != s->found_end || (flipped & (flipped - 1)) != 0)
+        return RW_OK;
+    if (log->is_replica)
+        return rw_log_check_last_offset(log, s);
+    report_unconfirmed_offset(log, s);
+    return RW_OK;
+}
+
+int rw_log_check_orphaned_indexes(const struct rw_log_listing *listing)
+{
+    struct rw_log *log = listing->log;
+    int rc = RW_OK;
+    for (size_t i = 0; i < listing->indexed_n && !log->contiguous && !rc; i++) {
+        const int64_t base = listing->indexed[i];
+        struct rw_segment *s = log->segments[rw_log_segment_at(log, base)];
+        if (base > s->base && base < s->found_end)
+            rc = check_against_orphan(log, s, base);
+    }
+    return rc;
 }
 
 void rw_log_look_for_missing_segments(struct rw_log *log)

@@ -884,6 +884,36 @@ static void a_single_broker_warns_of_a_gap_before_missing_records(void **state)
     }
 }
 
+static void a_corrupt_offset_does_not_hide_a_lost_segment(void **state)
+{
+    (void)state;
+    struct rw_diag diag = {.write = count_unconfirmed, .min_level = RW_WARN};
+    struct log_test t;
+    for (int i = 0; i < 4; i++) {
+        const bool is_replica = i % 2, is_lost = i / 2;
+        create(&t);
+        for (int offset = 0; offset < 3 * RECORDS; offset += RECORDS) {
+            assert_int_equal(rw_log_roll(t.log), RW_OK);
+            assert_int_equal(produce(&t, 7, offset, (struct rw_append_args){0}), RW_OK);
+        }
+        t.config.cleanup_compact = true;
+        rw_log_configure(t.log, &t.config);
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, 2 * RECORDS), RW_OK);
+        log_test_close(&t, true);
+        if (is_lost) {
+            flip(&t, 0, OFFSET_AT, RECORDS);
+            damage(&t, "00000000000000000004.log", LOST);
+        }
+        unconfirmed_warnings = 0;
+        t.env.diag = &diag;
+        open_log(&t, (struct rw_log_open_args){
+                         .clean = true, .is_replica = is_replica, .recovery_point = 3 * RECORDS});
+        assert_int_equal(rw_log_is_suspect(t.log), is_lost && is_replica);
+        assert_int_equal(unconfirmed_warnings, is_lost && !is_replica);
+        log_test_deinit(&t);
+    }
+}
+
 enum { UNCONFIRMED = INT32_MAX };
 
 /* The offset of the first batch that the former copy gives, UNCONFIRMED, or an error. */
@@ -1002,6 +1032,7 @@ int main(void)
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(a_lost_end_that_was_never_synced_may_have_had_a_later_epoch),
         cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
+        cmocka_unit_test(a_corrupt_offset_does_not_hide_a_lost_segment),
         cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
