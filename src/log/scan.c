@@ -430,18 +430,20 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
 struct trail {
     uint64_t at;
     int64_t by_delta, by_count;
+    uint32_t length; /* the field that has led to `at` */
 };
 
 static struct trail trail_from(uint64_t at, int64_t offset)
 {
-    return (struct trail){at, offset, offset};
+    return (struct trail){at, offset, offset, 0};
 }
 
 /* p: the header at `at`, which is the next of the trail. */
 static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
 {
     enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23, AT_COUNT = 57 };
-    t->at = at + RW_BATCH_PREFIX_SIZE + rw_load_be32(p + AT_LENGTH);
+    t->length = rw_load_be32(p + AT_LENGTH);
+    t->at = at + RW_BATCH_PREFIX_SIZE + t->length;
     if (rw_max(t->by_delta, t->by_count) >= INT64_MAX - UINT32_MAX - 1)
         return;
     t->by_delta += (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
@@ -461,6 +463,21 @@ static int correct_trail(struct rw_scan *s, struct trail *t, uint64_t at, int64_
     const int rc = at < t->at ? peek_header(s, t->at, &next) : RW_E_CORRUPT;
     if (rc || !is_expected_by(t, next.base_offset))
         *t = trail_from(at, offset);
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
+/* The header after a corrupt length may have a corrupt offset. It continues the trail all the same
+ * if one flipped bit explains its position, and there is no header where the length points. */
+static int correct_length(struct rw_scan *s, struct trail *t, uint64_t at, const uint8_t *p)
+{
+    struct rw_batch b;
+    const uint64_t flipped = t->length ^ (t->length + at - t->at);
+    if (!flipped || flipped & (flipped - 1) || rw_batch_decode(p, RW_BATCH_HEADER_SIZE, &b) ||
+        b.records_count - 1 != b.last_offset_delta)
+        return RW_OK;
+    const int rc = peek_header(s, t->at, &b);
+    if (rc == RW_E_CORRUPT || (!rc && b.records_count - 1 != b.last_offset_delta))
+        t->at = at;
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }
 
@@ -486,7 +503,7 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
 {
     const uint8_t *p;
     int rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
-    if (rc)
+    if (rc || (rc = correct_length(s, t, at, p)) != RW_OK)
         return rc;
     const int64_t offset = (int64_t)rw_load_be64(p);
     bool is_expected;

@@ -994,6 +994,23 @@ static void a_flipped_count_does_not_confirm_a_flipped_offset(void **state)
     }
 }
 
+static void a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch(void **state)
+{
+    (void)state;
+    enum { LENGTH_AT = 11 };
+    for (unsigned bit = 0; bit < 8; bit++) {
+        struct log_test t;
+        fill(&t, SECOND_BASE);
+        flip(&t, 0, LENGTH_AT, (uint8_t)(1U << bit));
+        flip(&t, RECORDS, OFFSET_AT, RECORDS);
+        flip(&t, RECORDS, RW_BATCH_HEADER_SIZE, 1);
+        open_log(&t, (struct rw_log_open_args){.synced = END});
+        assert_false(
+            rw_log_has_damage_in(t.log, (struct rw_range){SECOND_BASE - RECORDS, SECOND_BASE}));
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1036,6 +1053,7 @@ int main(void)
         cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
+        cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
