@@ -487,7 +487,9 @@ static int has_expected_offset(struct rw_scan *s, const struct trail *t, uint64_
                                int64_t offset, bool *ret_has)
 {
     struct rw_batch b;
-    *ret_has = is_expected_by(t, offset) && at != s->doubted_at;
+    /* Without gaps, the trail tells which of two overlapping batches is right. */
+    const bool is_doubted = at == s->doubted_at && !(s->contiguous && at == t->at);
+    *ret_has = is_expected_by(t, offset) && !is_doubted;
     if (!*ret_has || t->by_delta == t->by_count)
         return RW_OK;
     int rc = peek_header(s, at, &b);

@@ -1011,6 +1011,18 @@ static void a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch(void *
     }
 }
 
+static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **state)
+{
+    (void)state;
+    struct log_test t;
+    fill(&t, SECOND_BASE);
+    flip(&t, 0, LAST_OFFSET_DELTA_AT - 1, 1);
+    flip(&t, RECORDS, OFFSET_AT, 0x80);
+    open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE - RECORDS});
+    assert_int_equal(rw_log_end(t.log), SECOND_BASE);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1053,6 +1065,7 @@ int main(void)
         cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
+        cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
         cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
