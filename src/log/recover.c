@@ -217,7 +217,7 @@ static bool is_torn_before_next(const struct recovery *r, const struct rw_log_op
         return log->contiguous;
     if (log->manifest.first == INT64_MAX && r->verdict.must_have_all_segments)
         log->manifest.first = end; /* nothing can have been compacted there, so it is missing */
-    return segment.from >= log->manifest.sealed_below &&
+    return (end < mark || segment.from >= log->manifest.sealed_below) &&
            rw_log_lacks(log, (struct rw_range){end, segment.below});
 }
 

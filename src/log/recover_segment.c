@@ -239,7 +239,7 @@ static int check_next(struct pass *p)
 bool rw_log_ends_at_mark(const struct rw_log *log, struct rw_range segment, int64_t mark)
 {
     return !log->is_replica && log->journal_has_unsealed &&
-           segment.from >= log->manifest.sealed_below && segment.below > mark;
+           segment.below > rw_max(mark, log->manifest.sealed_below);
 }
 
 /* Walks over the segment from `from`. Stops at the end, or at the place to cut (p->good). */
