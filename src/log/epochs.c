@@ -49,9 +49,10 @@ void rw_epochs_assign(struct rw_epochs *e, int32_t epoch, int64_t offset)
 {
     if (epoch < 0)
         return;
-    if (e->n && e->at[e->n - 1].epoch == epoch && e->at[e->n - 1].start <= offset)
-        return;
     while (e->n && (e->at[e->n - 1].epoch >= epoch || e->at[e->n - 1].start >= offset)) {
+        /* Also after a higher epoch, which may be corrupt, this one keeps its earlier batches. */
+        if (e->at[e->n - 1].epoch == epoch && e->at[e->n - 1].start <= offset)
+            return;
         changed(e, e->at[--e->n].start);
         e->went_back |= e->at[e->n].start < offset;
     }

@@ -127,10 +127,26 @@ static void the_log_keeps_them(void **state)
     log_test_deinit(&t);
 }
 
+static void a_corrupt_epoch_does_not_move_the_start_of_the_one_around_it(void **state)
+{
+    (void)state;
+    struct rw_epochs e;
+    rw_epochs_init(&e);
+    assign(&e, 1, 0);
+    assign(&e, 2, 15);
+    assign(&e, 66, 19);
+    assign(&e, 2, 21);
+    assert_true(e.went_back);
+    expect_end(&e, 1, 1, 15);
+    expect_end(&e, 2, 2, 100);
+    rw_epochs_deinit(&e);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_where_epochs_end),
+        cmocka_unit_test(a_corrupt_epoch_does_not_move_the_start_of_the_one_around_it),
         cmocka_unit_test(truncates_both_ends),
         cmocka_unit_test(text_round_trip_and_rubbish),
         cmocka_unit_test(the_log_keeps_them),
