@@ -1,7 +1,6 @@
 /* Opens a broker's log whose evidence is missing or corrupt: recovery must not guess. */
-#include "log_test.h"
+#include "corrupt_log.h"
 
-#include "log/checkpoint.h"
 #include "log/compact/compact.h"
 #include "log/damage.h"
 #include "log/manifest.h"
@@ -12,78 +11,6 @@
 #include "log/txn.h"
 #include "log/state.h"
 #include "sim/disk.h"
-
-enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
-/* The lowest byte of each field. */
-enum { OFFSET_AT = 7, EPOCH_AT = 15, MAGIC_AT = 16, ATTRIBUTES_AT = 22, LAST_OFFSET_DELTA_AT = 26 };
-
-/* The last two are for the manifest only. */
-enum fate { INTACT, LOST, CORRUPT, FIRST_SLOT_CORRUPT, SECOND_SLOT_CORRUPT, FATES };
-
-static void open_log(struct log_test *t, struct rw_log_open_args args)
-{
-    args.resumes = true;
-    assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &args, &t->log), RW_OK);
-}
-
-static void create(struct log_test *t)
-{
-    struct rw_buf batch = {0};
-    log_test_init_sim(t, 1, false);
-    log_test_producer_batch(&batch, 7, 0, 0, RECORDS, 20);
-    t->config.segment_bytes = (int64_t)batch.n * PER_SEGMENT;
-    t->config.flush_messages = 1;
-    rw_buf_deinit(&batch);
-    open_log(t, (struct rw_log_open_args){0});
-}
-
-static int produce(struct log_test *t, int64_t producer, int sequence, struct rw_append_args args)
-{
-    struct rw_buf batch = {0};
-    struct rw_append_info info;
-    args.as_leader = true;
-    args.now_ms = args.now_ms ? args.now_ms : 1000;
-    log_test_producer_batch(&batch, producer, 0, sequence, RECORDS, 20);
-    const int rc = rw_log_append(t->log, batch.p, batch.n, &args, &info);
-    rw_buf_deinit(&batch);
-    return rc;
-}
-
-static void append_up_to(struct log_test *t, int end)
-{
-    for (int offset = 0; offset < end; offset += RECORDS)
-        assert_int_equal(produce(t, 7, offset, (struct rw_append_args){0}), RW_OK);
-}
-
-static void fill(struct log_test *t, int end)
-{
-    create(t);
-    append_up_to(t, end);
-    assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
-    log_test_close(t, false);
-}
-
-static void flip(const struct log_test *t, int64_t offset, uint64_t at, uint8_t mask)
-{
-    struct rw_path path;
-    const int64_t within = offset % SECOND_BASE;
-    at += (uint64_t)(within / RECORDS * t->config.segment_bytes / PER_SEGMENT);
-    assert_int_equal(rw_path_of(&path, t->dir, offset - within, RW_SUFFIX_LOG, NULL), RW_OK);
-    assert_int_equal(rw_sim_disk_rot(t->disk, path.s, at, mask), RW_OK);
-}
-
-static void damage(const struct log_test *t, const char *name, enum fate fate)
-{
-    struct rw_path path;
-    const uint64_t slot = fate == SECOND_SLOT_CORRUPT ? RW_MANIFEST_SLOT_BYTES : 0;
-    assert_int_equal(rw_path_join(&path, t->dir, name, NULL), RW_OK);
-    if (fate == LOST)
-        rw_sim_disk_lose(t->disk, path.s);
-    else if (fate == CORRUPT)
-        rw_sim_disk_shorten(t->disk, path.s, 3);
-    else if (fate != INTACT)
-        assert_int_equal(rw_sim_disk_rot(t->disk, path.s, slot, 1), RW_OK);
-}
 
 enum { COMBINATIONS = FATES * (CORRUPT + 1) };
 
@@ -618,32 +545,6 @@ static void a_log_inherits_the_short_flag_only_until_it_has_a_manifest(void **st
     }
 }
 
-/* Keeping the third batch would make the producer's retry of the second look like a duplicate. */
-static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_path path;
-    struct rw_buf bytes = {0};
-    create(&t);
-    const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
-    assert_true(2 * size < 512);
-    t.config.segment_bytes *= 2;
-    rw_log_configure(t.log, &t.config);
-    append_up_to(&t, END);
-    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
-    log_test_close(&t, false);
-    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
-    assert_int_equal(rw_file_load(&t.env, path.s, &bytes), RW_OK);
-    memset(bytes.p + size, 0, size);
-    assert_int_equal(rw_file_replace(&t.env, path.s, bytes.p, bytes.n, true), RW_OK);
-    flip(&t, 0, RW_BATCH_HEADER_SIZE, 1);
-    open_log(&t, (struct rw_log_open_args){.committed = RECORDS});
-    assert_int_equal(rw_log_end(t.log), RECORDS);
-    rw_buf_deinit(&bytes);
-    log_test_deinit(&t);
-}
-
 static void only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair(void **state)
 {
     (void)state;
@@ -994,35 +895,6 @@ static void a_flipped_count_does_not_confirm_a_flipped_offset(void **state)
     }
 }
 
-static void a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch(void **state)
-{
-    (void)state;
-    enum { LENGTH_AT = 11 };
-    for (unsigned bit = 0; bit < 8; bit++) {
-        struct log_test t;
-        fill(&t, SECOND_BASE);
-        flip(&t, 0, LENGTH_AT, (uint8_t)(1U << bit));
-        flip(&t, RECORDS, OFFSET_AT, RECORDS);
-        flip(&t, RECORDS, RW_BATCH_HEADER_SIZE, 1);
-        open_log(&t, (struct rw_log_open_args){.synced = END});
-        assert_false(
-            rw_log_has_damage_in(t.log, (struct rw_range){SECOND_BASE - RECORDS, SECOND_BASE}));
-        log_test_deinit(&t);
-    }
-}
-
-static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **state)
-{
-    (void)state;
-    struct log_test t;
-    fill(&t, SECOND_BASE);
-    flip(&t, 0, LAST_OFFSET_DELTA_AT - 1, 1);
-    flip(&t, RECORDS, OFFSET_AT, 0x80);
-    open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE - RECORDS});
-    assert_int_equal(rw_log_end(t.log), SECOND_BASE);
-    log_test_deinit(&t);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1051,7 +923,6 @@ int main(void)
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
         cmocka_unit_test(a_log_inherits_the_short_flag_only_until_it_has_a_manifest),
-        cmocka_unit_test(corruption_does_not_hide_an_unsynced_batch_that_was_lost),
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
         cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
@@ -1065,8 +936,6 @@ int main(void)
         cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
         cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
-        cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
-        cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
         cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

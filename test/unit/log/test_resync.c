@@ -1,0 +1,71 @@
+/* Where recovery continues after several corrupt batches in a row. */
+#include "corrupt_log.h"
+
+#include "log/checkpoint.h"
+#include "log/damage.h"
+#include "log/state.h"
+
+/* Keeping the third batch would make the producer's retry of the second look like a duplicate. */
+static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_path path;
+    struct rw_buf bytes = {0};
+    create(&t);
+    const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
+    assert_true(2 * size < 512);
+    t.config.segment_bytes *= 2;
+    rw_log_configure(t.log, &t.config);
+    append_up_to(&t, END);
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_file_load(&t.env, path.s, &bytes), RW_OK);
+    memset(bytes.p + size, 0, size);
+    assert_int_equal(rw_file_replace(&t.env, path.s, bytes.p, bytes.n, true), RW_OK);
+    flip(&t, 0, RW_BATCH_HEADER_SIZE, 1);
+    open_log(&t, (struct rw_log_open_args){.committed = RECORDS});
+    assert_int_equal(rw_log_end(t.log), RECORDS);
+    rw_buf_deinit(&bytes);
+    log_test_deinit(&t);
+}
+
+static void a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch(void **state)
+{
+    (void)state;
+    enum { LENGTH_AT = 11 };
+    for (unsigned bit = 0; bit < 8; bit++) {
+        struct log_test t;
+        fill(&t, SECOND_BASE);
+        flip(&t, 0, LENGTH_AT, (uint8_t)(1U << bit));
+        flip(&t, RECORDS, OFFSET_AT, RECORDS);
+        flip(&t, RECORDS, RW_BATCH_HEADER_SIZE, 1);
+        open_log(&t, (struct rw_log_open_args){.synced = END});
+        assert_false(
+            rw_log_has_damage_in(t.log, (struct rw_range){SECOND_BASE - RECORDS, SECOND_BASE}));
+        log_test_deinit(&t);
+    }
+}
+
+static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **state)
+{
+    (void)state;
+    struct log_test t;
+    fill(&t, SECOND_BASE);
+    flip(&t, 0, LAST_OFFSET_DELTA_AT - 1, 1);
+    flip(&t, RECORDS, OFFSET_AT, 0x80);
+    open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE - RECORDS});
+    assert_int_equal(rw_log_end(t.log), SECOND_BASE);
+    log_test_deinit(&t);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(corruption_does_not_hide_an_unsynced_batch_that_was_lost),
+        cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
+        cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
