@@ -793,13 +793,13 @@ static void a_corrupt_offset_does_not_hide_a_lost_segment(void **state)
     for (int i = 0; i < 4; i++) {
         const bool is_replica = i % 2, is_lost = i / 2;
         create(&t);
-        for (int offset = 0; offset < 3 * RECORDS; offset += RECORDS) {
+        for (int offset = 0; offset < SECOND_BASE; offset += RECORDS) {
             assert_int_equal(rw_log_roll(t.log), RW_OK);
             assert_int_equal(produce(&t, 7, offset, (struct rw_append_args){0}), RW_OK);
         }
         t.config.cleanup_compact = true;
         rw_log_configure(t.log, &t.config);
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, 2 * RECORDS), RW_OK);
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE - RECORDS), RW_OK);
         log_test_close(&t, true);
         if (is_lost) {
             flip(&t, 0, OFFSET_AT, RECORDS);
@@ -808,7 +808,7 @@ static void a_corrupt_offset_does_not_hide_a_lost_segment(void **state)
         unconfirmed_warnings = 0;
         t.env.diag = &diag;
         open_log(&t, (struct rw_log_open_args){
-                         .clean = true, .is_replica = is_replica, .recovery_point = 3 * RECORDS});
+                         .clean = true, .is_replica = is_replica, .recovery_point = SECOND_BASE});
         assert_int_equal(rw_log_is_suspect(t.log), is_lost && is_replica);
         assert_int_equal(unconfirmed_warnings, is_lost && !is_replica);
         log_test_deinit(&t);
