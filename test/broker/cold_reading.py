@@ -146,9 +146,9 @@ def _():
     with open(b.segments("t")[0], "r+b") as f:
         f.seek(f.read().index(b"aborted") + 75)  # in the record of the next batch
         f.write(b"\xa5")
-    for snapshot in glob.glob(b.data + "/t-0/*.snapshot"):
-        os.remove(snapshot)
-    os.remove(b.data + "/t-0/.rollway-resume")
+    for name in "*.snapshot", ".rollway-resume":  # the broker may have stopped before it wrote one
+        for path in glob.glob(f"{b.data}/t-0/{name}"):
+            os.remove(path)
     b.start()
     b.configure("t", remote_storage_enable="true")
     b.says("cannot pack the log")
