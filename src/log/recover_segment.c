@@ -147,28 +147,32 @@ static int judge_denied_epoch(struct pass *p)
     return 0;
 }
 
-/* Neither a later segment nor the recovery point vouches for its offset. */
-static bool follows_unknown_gap(const struct pass *p)
+/* RW_E_CORRUPT: the batch follows a gap, and nothing confirms its offset. */
+static int check_gap(const struct pass *p)
 {
     const struct rw_batch *b = &p->scan.batch;
     const int64_t last = rw_batch_last_offset(b), gaps_below = p->log->manifest.gaps_below;
     if (!p->note || p->below < INT64_MAX || b->base_offset == p->next || last < p->trust)
-        return false;
+        return RW_OK;
     if (p->damage.from == p->damage.below)
-        return last >= gaps_below;
+        return last < gaps_below ? RW_OK : RW_E_CORRUPT;
     /* Damage explains a gap, but not its size. */
     const bool is_known = last < p->mark || (last < gaps_below && gaps_below < INT64_MAX) ||
                           (b->base_offset <= p->mark && !p->is_next_sure);
-    return !is_known && !p->log->contiguous && !rw_scan_is_continued(&p->scan);
+    const int is_confirmed = is_known || p->log->contiguous ? 1 : rw_scan_is_continued(&p->scan);
+    return is_confirmed < 0 ? is_confirmed : is_confirmed ? RW_OK : RW_E_CORRUPT;
 }
 
 /* For a batch with a wrong CRC. Returns RW_E_CORRUPT unless a read fails. */
 static int judge_bad_batch(const struct pass *p, bool *ret_is_kept)
 {
-    const bool is_whole =
-        p->is_clean || (rw_log_is_synced_always(p->log) && !rw_scan_may_be_torn(&p->scan));
+    int may_be_torn = !p->is_clean;
+    if (may_be_torn && rw_log_is_synced_always(p->log))
+        may_be_torn = rw_scan_may_be_torn(&p->scan);
+    if (may_be_torn < 0)
+        return may_be_torn;
     struct rw_batch_evidence e = {.synced = p->mark,
-                                  .may_be_unsynced = !p->log->is_served || !is_whole};
+                                  .may_be_unsynced = !p->log->is_served || may_be_torn};
     const int rc = rw_scan_gather_evidence(&p->scan, &e);
     if (rc)
         return rc;
@@ -196,8 +200,8 @@ static int check_one(struct pass *p)
         p->is_next_sure = b->records_count - 1 == b->last_offset_delta;
         return 1;
     }
-    if (rc == RW_OK && follows_unknown_gap(p))
-        rc = RW_E_CORRUPT;
+    if (rc == RW_OK)
+        rc = check_gap(p);
     if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
         p->scan.next = p->scan.at;
         return RW_E_CORRUPT;
@@ -215,8 +219,9 @@ static int skip_damage(struct pass *p)
     const uint64_t from = p->scan.next;
     const int rc = rw_scan_resync(&p->scan);
     const bool reaches_above = rc == 1 && p->scan.offset > p->mark && !p->is_clean;
-    if (!reaches_above || !rw_scan_may_have_torn(&p->scan, from))
-        return rc;
+    const int may_be_torn = reaches_above ? rw_scan_may_have_torn(&p->scan, from) : 0;
+    if (may_be_torn != 1)
+        return may_be_torn < 0 ? may_be_torn : rc;
     p->below = INT64_MAX; /* the log ends in this segment */
     return 0;
 }

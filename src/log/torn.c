@@ -28,51 +28,59 @@ int rw_scan_gather_evidence(const struct rw_scan *scan, struct rw_batch_evidence
     return rw_read_has_failed(rc) ? rc : RW_OK;
 }
 
-bool rw_scan_is_continued(const struct rw_scan *scan)
+int rw_scan_is_continued(const struct rw_scan *scan)
 {
     struct rw_batch_evidence e;
-    return rw_scan_gather_evidence(scan, &e) == RW_OK && e.is_next_intact &&
-           e.next_offset == e.claimed_end;
+    const int rc = rw_scan_gather_evidence(scan, &e);
+    return rc ? rc : e.is_next_intact && e.next_offset == e.claimed_end;
 }
 
-bool rw_scan_may_be_torn(const struct rw_scan *scan)
+static int is_zero(const struct rw_scan *scan, uint64_t from, uint64_t to)
 {
-    bool is_zero = false;
-    for (uint64_t at = scan->at, end; at < scan->next && !is_zero; at = end) {
-        end = (at / SECTOR_BYTES + 1) * SECTOR_BYTES;
-        end = end < scan->next ? end : scan->next;
-        if (rw_scan_is_zero(scan->file, at, end, &is_zero))
-            return true;
+    bool is;
+    const int rc = rw_scan_is_zero(scan->file, from, to, &is);
+    return rc ? rc : is;
+}
+
+static uint64_t end_of_sector(uint64_t at)
+{
+    return (at / SECTOR_BYTES + 1) * SECTOR_BYTES;
+}
+
+int rw_scan_may_be_torn(const struct rw_scan *scan)
+{
+    int rc = 0;
+    for (uint64_t at = scan->at, end; at < scan->next && rc == 0; at = end) {
+        end = end_of_sector(at) < scan->next ? end_of_sector(at) : scan->next;
+        rc = is_zero(scan, at, end);
     }
-    return is_zero;
+    return rc;
 }
 
 /* A small write that was lost as a whole leaves zeros in place of its batches. */
-static bool ends_in_unwritten_batch(const struct rw_scan *scan, uint64_t from)
+static int ends_in_unwritten_batch(const struct rw_scan *scan, uint64_t from)
 {
     enum { LENGTH_AT = 8 };
     uint8_t prefix[RW_BATCH_PREFIX_SIZE];
-    bool is_zero = false;
     size_t n;
     for (uint64_t at = from; at + RW_BATCH_HEADER_SIZE <= scan->next;
          at += sizeof(prefix) + rw_load_be32(prefix + LENGTH_AT)) {
-        if (rw_file_read_at(scan->file, at, prefix, sizeof(prefix), &n) || n < sizeof(prefix))
-            return true;
+        const int rc = rw_file_read_at(scan->file, at, prefix, sizeof(prefix), &n);
+        if (rc || n < sizeof(prefix))
+            return rc ? rc : 1;
         if (rw_load_be32(prefix + LENGTH_AT) == 0)
-            return rw_scan_is_zero(scan->file, at, scan->next, &is_zero) || is_zero;
+            return is_zero(scan, at, scan->next);
     }
-    return false;
+    return 0;
 }
 
 /* Such a write may have begun anywhere, so the last bytes of a sector must do. */
-bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from)
+int rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from)
 {
-    bool is_zero = ends_in_unwritten_batch(scan, from);
-    for (uint64_t end = (from / SECTOR_BYTES + 1) * SECTOR_BYTES; end <= scan->next && !is_zero;
-         end += SECTOR_BYTES)
-        if (rw_scan_is_zero(scan->file, end - RW_BATCH_PREFIX_SIZE, end, &is_zero))
-            return true;
-    return is_zero;
+    int rc = ends_in_unwritten_batch(scan, from);
+    for (uint64_t end = end_of_sector(from); end <= scan->next && rc == 0; end += SECTOR_BYTES)
+        rc = is_zero(scan, end - RW_BATCH_PREFIX_SIZE, end);
+    return rc;
 }
 
 /* 1: an intact batch with this offset lies there; 0: none does; or an error. */
@@ -97,11 +105,12 @@ int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint6
      */
     if (!rw_verdict_keeps_stretch(&e))
         return 0;
-    int rc =
-        rw_scan_is_zero(scan->file, from, (from / SECTOR_BYTES + 1) * SECTOR_BYTES, &e.may_be_torn);
+    int rc = rw_scan_is_zero(scan->file, from, end_of_sector(from), &e.may_be_torn);
     if (rc || !rw_verdict_keeps_stretch(&e) || (rc = rw_scan_resync(scan)) != 1)
         return rc;
-    e.may_be_torn |= rw_scan_may_have_torn(scan, from);
+    if ((rc = rw_scan_may_have_torn(scan, from)) < 0)
+        return rc;
+    e.may_be_torn |= rc == 1;
     if (!rw_verdict_keeps_stretch(&e))
         return 0;
     /* A writer in another process may have completed the batch since it was read. */
