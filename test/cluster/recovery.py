@@ -202,6 +202,23 @@ def _():
     until(lambda: leaders() == {3}, "node 3 still counts as short")
 
 
+@scenario("a replica that ends before its stored high watermark logs a warning")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["acknowledged"])
+    c.settled("t")
+    c[3].kill()
+    os.truncate(c[3].segments("t")[-1], 0)
+    for pattern in "recovery-point-*", "rollway-journal-*":
+        for path in glob.glob(f"{c[3].data}/{pattern}"):
+            os.remove(path)
+    write_file(c[3].data + "/replication-offset-checkpoint", "0\n1\nt 0 1\n")
+    start(c, c[3])
+    c[3].says("the replica lacks committed records.*t-0 end=0 expected=1")
+    is_whole_everywhere(c, "t", ["acknowledged"])
+
+
 @scenario("all are killed, and each has lost records of other topics")
 def _():
     c = Cluster(voters=3)

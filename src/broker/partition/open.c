@@ -119,6 +119,18 @@ static int replay_journal(struct rw_partition *p)
     return rc;
 }
 
+/* Only a warning, because a follower's high watermark may have been ahead of its syncs. */
+static void report_short_replica(const struct rw_partition *p, int64_t recovery_point)
+{
+    const int64_t end = rw_log_end(p->work.log), expected = rw_log_missing_below(p->work.log);
+    const bool is_reported = end < recovery_point; /* by recovery, as an error */
+    if (expected < INT64_MAX && end < expected && !is_reported)
+        rw_diag(p->shard->env->diag, RW_WARN, "partition",
+                "the replica lacks committed records that it had before the crash; if the machine "
+                "did not lose power, check its disk",
+                rw_kv_str("dir", p->dir), rw_kv_int("end", end), rw_kv_int("expected", expected));
+}
+
 static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
 {
     const struct rw_store *store = p->shard->broker->store;
@@ -166,6 +178,8 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
                                                  p->index, rw_log_end(p->work.log));
     if (p->work.code == RW_OK && p->journal.needs_restore)
         p->work.code = replay_journal(p);
+    if (p->work.code == RW_OK)
+        report_short_replica(p, args.recovery_point);
     /* After a crash the end of the log may be in the page cache only. It was shown and acknowledged
      * before; it must be durable before anybody is told where the log ends. */
     if (p->work.code == RW_OK && rw_log_durable(p->work.log) < rw_log_end(p->work.log))
