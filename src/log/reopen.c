@@ -216,20 +216,21 @@ static int open_former(const struct rw_env *env, const char *dir, struct rw_uuid
 
 /* Only the next batch can show that an offset after a gap is too high, and the last batch of a
  * truncated segment has none. */
-static int confirm_offset(const struct rw_segment *s, const struct rw_scan *scan, bool *ret_is_sure)
+static int confirm_offset(const struct rw_segment *s, const struct rw_scan *scan, int64_t known_end,
+                          bool *ret_is_sure)
 {
     bool follows_gap = false;
     const bool is_before_loss = scan->next == s->size && scan->offset < scan->below;
     const int rc =
         is_before_loss ? rw_log_is_gap_before(s, scan->batch.base_offset, &follows_gap) : RW_OK;
-    *ret_is_sure = !follows_gap;
+    *ret_is_sure = !follows_gap || scan->offset == known_end;
     return rc;
 }
 
 /* Ends the range before the first batch whose offset is in doubt, unless that very offset was asked
  * for. */
-static int keep_confirmed_batches(struct rw_log *former, int64_t offset, struct rw_log_range *range,
-                                  bool *ret_is_confirmed)
+static int keep_confirmed_batches(struct rw_log *former, int64_t offset, int64_t known_end,
+                                  struct rw_log_range *range, bool *ret_is_confirmed)
 {
     struct rw_scan scan;
     const struct rw_segment *s = range->hold;
@@ -239,7 +240,7 @@ static int keep_confirmed_batches(struct rw_log *former, int64_t offset, struct 
     int rc = RW_OK;
     rw_log_scan(former, s, range->at, s->size, below, NULL, SCAN_BYTES, &scan);
     while (!rc && end < range->at + range->n && (rc = rw_scan_next(&scan)) == 1) {
-        rc = confirm_offset(s, &scan, &is_sure);
+        rc = confirm_offset(s, &scan, known_end, &is_sure);
         if (rc || (!is_sure && scan.batch.base_offset != offset))
             break;
         end = scan.next;
@@ -250,7 +251,7 @@ static int keep_confirmed_batches(struct rw_log *former, int64_t offset, struct 
     return rw_read_has_failed(rc) ? rc : range->n ? RW_OK : RW_E_CORRUPT;
 }
 
-int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
+int rw_log_read_former(struct rw_log *log, int64_t offset, int64_t known_end, size_t max_bytes,
                        struct rw_log_range *ret_range, struct rw_former_read *ret_read)
 {
     struct rw_path path;
@@ -261,7 +262,7 @@ int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
     *ret_read = (struct rw_former_read){.dropped_below = rw_log_dropped_below(former)};
     rc = rw_log_read_unchecked(former, offset, INT64_MAX, max_bytes, true, ret_range);
     if (!rc && ret_range->n) {
-        rc = keep_confirmed_batches(former, offset, ret_range, &ret_read->is_confirmed);
+        rc = keep_confirmed_batches(former, offset, known_end, ret_range, &ret_read->is_confirmed);
         if (rc)
             rw_log_range_release(ret_range);
     }

@@ -31,10 +31,11 @@ struct rw_former_read {
     int64_t dropped_below; /* its rw_log_dropped_below() */
     bool is_confirmed;     /* else the range is one batch, whose offset may be corrupt */
 };
-/* [R] As rw_log_read_unchecked(), but it checks the offsets. RW_E_NOT_FOUND: there is no former
- * copy. */
-RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
-                               struct rw_log_range *ret_range, struct rw_former_read *ret_read);
+/* [R] As rw_log_read_unchecked(), but it checks the offsets. A batch that ends at `known_end`
+ * counts as confirmed; 0: none does. RW_E_NOT_FOUND: there is no former copy. */
+RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, int64_t known_end,
+                               size_t max_bytes, struct rw_log_range *ret_range,
+                               struct rw_former_read *ret_read);
 /* Deletes it, or only renames it if it may be the last copy of some records: it has followed no
  * leader since `unclean_epoch`, or has offsets in `not_copied`. */
 RW_MUST int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,

@@ -399,7 +399,8 @@ static bool find_partial_patch(const struct rw_scrub *s, bool denies_gaps, struc
 }
 
 /* Where there are gaps, the first corrupt batch tells more than the size does. If it is the offered
- * batch, what follows does not matter. If it is not, and has another offset, they do not fit. */
+ * batch, what follows does not matter. If it is not, and has another offset or is clearly another
+ * batch, they do not fit. */
 static int compare_first(const struct rw_scrub *s, bool denies_gaps, struct rw_slice batches,
                          int measured, size_t *bytes, int64_t *next)
 {
@@ -410,7 +411,10 @@ static int compare_first(const struct rw_scrub *s, bool denies_gaps, struct rw_s
     if (rc || got < sizeof(header) || rw_batch_check(batches.p, batches.n, &b))
         return rc ? rc : measured;
     if (!file_has_batch(s->segment->file, s->at, batches.p, rw_batch_size(&b)))
-        return header[AT_MAGIC] == RW_BATCH_MAGIC && (int64_t)rw_load_be64(header) != b.base_offset
+        return (header[AT_MAGIC] == RW_BATCH_MAGIC &&
+                (int64_t)rw_load_be64(header) != b.base_offset) ||
+                       header_contradicts(s->segment->file, s->at,
+                                          rw_slice(batches.p, rw_batch_size(&b)))
                    ? RW_E_RANGE
                    : measured;
     return measured && find_partial_patch(s, denies_gaps, batches, bytes, next) ? RW_OK : measured;

@@ -10,7 +10,7 @@ import time
 
 from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, stays, step, until
 from kit import values
-from kit.ailments import FAIL, HANG, READS, SYNCS, WRITES, ailing, full_disk
+from kit.ailments import FAIL, HANG, NO_SPACE, READS, SYNCS, WRITES, ailing, full_disk
 from kit.clients import Writer, check
 from kit.ending import remove
 from kit.group_requests import commit
@@ -127,6 +127,21 @@ def _():
     c.write("t", ["next"])
     same([*written, "next"], values(c.read("t")), "the records")
     c.settled("t")
+
+
+@scenario("a leader resigns if it has no space for a repair", long=True)
+def _():
+    c = Cluster(rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2, 3)], segment_bytes=1024)
+    written = numbered("x" * 600, 3)
+    for value in written:
+        c.write("t", [value])
+    first = c[1].segments("t")[0]
+    with ailing(c[1], WRITES, NO_SPACE, [first]):
+        os.truncate(first, 100)
+        c[1].fetch("t", 0, 0)
+        until(lambda: c.partitions("t")[0].leader in (2, 3), "broker 1 keeps the leadership")
+        same(written, values(c.read("t")), "the records")
 
 
 @scenario("a backup repairs replicas that are all damaged in the same place")
@@ -285,13 +300,14 @@ def _():
     same([("kept", "alive")], keys_of(c))
 
 
-@scenario("a leader does not take a former copy's unconfirmed offset", long=True)
-def _():
+def stop_with_a_gap():
+    """The first segment of each replica has records at the offsets 0, 2 and 3."""
     c = Cluster(log_cleaner_backoff_ms=50)
     c.create("t", [(1, 2, 3)], cleanup_policy="compact", segment_bytes=16384,
              min_cleanable_dirty_ratio=0.01, min_insync_replicas=1)
-    for key, value in [("a", "first"), ("b", "outdated"), ("b", "alive")]:
+    for key, value in [("a", "first"), ("b", "outdated"), ("b", "alive"), ("c", "last")]:
         c.write("t", [value], key=key)
+        time.sleep(0.002)  # a repair tells batches apart by their CRCs and timestamps
 
     def are_compacted():
         c.write("t", ["x" * 10000], key="filler")
@@ -299,19 +315,67 @@ def _():
     until(are_compacted, "no compaction")
     for node in (3, 2, 1):
         c[node].stop()
-    step("broker 2 has only the first batch, at the offset where the leader's corruption begins")
+    return c
+
+
+def has_all_records(c):
+    c.settled("t")
+    records = [(r.offset, r.value) for r in c.read("t") if r.key != "filler"]
+    same([(0, "first"), (2, "alive"), (3, "last")], records)
+
+
+def offer_a_corrupt_offset(offset):
+    """Broker 3 stays down."""
+    c = stop_with_a_gap()
+    step("broker 2 has only the first batch, at an offset within the leader's corruption")
     first = content(c[2]).partition(b"first")[0] + b"first\0"
     with open(c[2].segments("t")[0], "wb") as f:
-        f.write((1).to_bytes(8, "big") + first[8:])
+        f.write(offset.to_bytes(8, "big") + first[8:])
     make_former_copy(c[2])
     overwrite(c[1], "alive", 0, 1)
     c[1].start()
     c[2].start()
     c[2].says("cannot copy a partition")
+    return c
+
+
+@scenario("a leader does not take a former copy's unconfirmed offset", long=True)
+def _():
+    c = offer_a_corrupt_offset(1)
     c[3].start()
-    c.settled("t")
-    records = [(r.offset, r.value) for r in c.read("t") if r.key != "filler"]
-    same([(0, "first"), (2, "alive")], records)
+    has_all_records(c)
+
+
+@scenario("a leader does not take a former copy's unconfirmed offset that fits", long=True)
+def _():
+    c = offer_a_corrupt_offset(2)
+    c[3].start()
+    has_all_records(c)
+
+
+@scenario("an unconfirmed last copy is not taken if the corrupt header differs", long=True)
+def _():
+    c = offer_a_corrupt_offset(2)
+    overwrite(c[3], "alive", 0, 1)
+    c[3].start()
+    is_named(c, "^broker 1: .*no replica has them")
+    assert "repaired damage" not in c[1].log()
+
+
+@scenario("the last unconfirmed copy is taken, but not while a replica is down", long=True)
+def _():
+    c = stop_with_a_gap()
+    step("broker 2 has lost what follows the batch that the leader and broker 3 have lost")
+    os.truncate(c[2].segments("t")[0], content(c[2]).index(b"alive") + len("alive") + 1)
+    make_former_copy(c[2])
+    for node in c[1], c[3]:
+        overwrite(node, "alive", -68, 30)
+    c[1].start()
+    c[2].start()
+    c[2].says("cannot copy a partition")
+    c[3].start()
+    has_all_records(c)
+    c[1].says("cannot confirm the offsets of the last remaining copy")
 
 
 @scenario("a value that a repair brings back goes again before its tombstone")

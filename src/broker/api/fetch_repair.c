@@ -2,17 +2,19 @@
  * A fetch by which another replica repairs its damage (replica/repair_fetch.c). Any replica answers
  * it, also with records that it does not know to be committed: the asker takes only those that have
  * the leader epoch of its own. `from_offset` is the rw_log_dropped_below() of the copy that was
- * read.
+ * read. An asker that sets `known_end` has found no other copy, and takes it as the confirmation of
+ * a former copy's batch that ends there.
  */
 #include "broker/api/fetch.h"
 #include "log/damage.h"
+#include "log/file_cache.h"
 #include "log/reopen.h"
 
 struct repair_fetch {
     struct rw_fan_item base;
     struct rw_fan fan;
     struct rw_fetch_response_partition row;
-    int64_t offset;
+    int64_t offset, known_end;
     size_t max_bytes;
     bool has_former;
     struct rw_log_range range;
@@ -50,9 +52,13 @@ static void read_batches(struct rw_fan *fan, struct rw_fan_item *item)
     if (rc == RW_E_CORRUPT && rw_log_skip_damage(log, f->offset, &f->row.intact_from))
         rc = RW_E_IO;
     f->row.from_offset = rw_log_dropped_below(log); /* after the read: a pass may have run */
-    if (f->range.n == 0 && f->has_former &&
-        rw_log_read_former(log, f->offset, f->max_bytes, &f->range, &former) == RW_OK &&
-        f->range.n) {
+    const int former_rc =
+        f->range.n == 0 && f->has_former
+            ? rw_log_read_former(log, f->offset, f->known_end, f->max_bytes, &f->range, &former)
+            : RW_E_NOT_FOUND;
+    if (former_rc != RW_E_NOT_FOUND && rw_read_has_failed(former_rc)) {
+        rc = former_rc; /* it may have the batches */
+    } else if (former_rc == RW_OK && f->range.n) {
         /* A leader splices in a former copy's batches unseen. Any other batch of a compacted log
          * must match the corrupt one that it replaces. */
         f->row.is_former_copy = former.is_confirmed;
@@ -77,7 +83,8 @@ static void fill_row(struct rw_fan *fan, struct rw_fan_item *item)
 
 void rw_fetch_for_repair(struct rw_request *req)
 {
-    const struct rw_fetch_request_topic *topic = ((const struct rw_fetch_request *)req->in)->topics;
+    const struct rw_fetch_request *in = req->in;
+    const struct rw_fetch_request_topic *topic = in->topics;
     const struct rw_fetch_request_partition *wanted = topic->partitions;
     struct rw_fetch_response *out = req->out;
     struct repair_fetch *f = rw_arena_zalloc(&req->arena, sizeof(*f));
@@ -95,6 +102,7 @@ void rw_fetch_for_repair(struct rw_request *req)
                                    .leader_epoch = wanted->current_leader_epoch,
                                    .any_role = true};
     f->offset = wanted->fetch_offset;
+    f->known_end = in->known_end;
     f->max_bytes = wanted->partition_max_bytes > 0 ? (size_t)wanted->partition_max_bytes : 0;
     rw_fan_add(&f->fan, &f->base);
     rw_fan_each(&f->fan, note_positions, read_batches, fill_row);

@@ -350,6 +350,8 @@ void rw_repair_spliced(struct rw_repair *r)
 void rw_repair_left(struct rw_repair *r)
 {
     r->last_error = r->code ? r->code : r->last_error;
+    /* It cannot store what another replica has, as on a full disk. A successor can. */
+    r->steps_back |= r->code && (r->source == RW_FROM_REPLICA || r->source == RW_FROM_FORMER_COPY);
     rw_repair_end_stretch(r);
     r->at = r->scrub.damage_below;
     rw_scrub_skip_damage(&r->scrub);

@@ -25,6 +25,9 @@ enum rw_repair_source {
     RW_FROM_SUBSTITUTES
 };
 
+/* Each asks all replicas once; repair_fill.c explains them. */
+enum rw_repair_round { RW_ASK_BY_OFFSET, RW_ASK_BY_CLAIM, RW_ASK_FOR_LAST_COPY };
+
 /* Why the other replicas have not filled a stretch. */
 struct rw_repair_obstacles {
     int32_t silent;      /* one that may have the batches; -1: all have answered */
@@ -119,8 +122,8 @@ struct rw_repair {
     int64_t committed;     /* here, and at the source */
     int64_t dropped_below; /* at the source: see log/damage.h */
     struct rw_splice *splice;
-    int32_t asked;      /* the place in the partition's list of replicas; behind it, the backup */
-    bool asks_by_claim; /* in a second round */
+    int32_t asked; /* the place in the partition's list of replicas; behind it, the backup */
+    enum rw_repair_round round;
     struct rw_repair_obstacles obstacles;
     struct rw_peer *peer;
     struct rw_peer_request call;

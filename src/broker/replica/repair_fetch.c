@@ -59,7 +59,7 @@ bool rw_repair_receive(struct rw_repair *r, struct rw_slice batches)
 {
     struct rw_batch first;
     if (rw_batch_check(batches.p, batches.n, &first) ||
-        (r->asks_by_claim && r->batches.n == 0 && first.base_offset != r->claimed))
+        (r->round == RW_ASK_BY_CLAIM && r->batches.n == 0 && first.base_offset != r->claimed))
         return false;
     const struct rw_range deleted = {r->next, rw_min(first.base_offset, offset_to_ask(r))};
     const int rc = rw_substitute_empty(r->partition->log, deleted, &r->batches);
@@ -145,6 +145,7 @@ static void fetch_batches(struct rw_repair *r)
     q.topics = &topic;
     q.replica_state.replica_id = ANY_REPLICA;
     q.is_repair = true;
+    q.known_end = r->round == RW_ASK_FOR_LAST_COPY ? r->scrub.damage_below : 0;
     rw_arena_reset(&r->arena);
     r->call = (struct rw_peer_request){
         .base = {RW_API_FETCH, FETCH_VERSION, &q, &r->arena, TIMEOUT_US, .done = replica_answered}};
@@ -177,7 +178,9 @@ void rw_repair_ask(struct rw_repair *r)
 void rw_repair_ask_another(struct rw_repair *r)
 {
     rw_buf_clear(&r->batches);
-    r->next = r->splice ? r->splice->next : r->asks_by_claim ? r->claimed : r->scrub.offset;
+    r->next = r->splice                     ? r->splice->next
+              : r->round == RW_ASK_BY_CLAIM ? r->claimed
+                                            : r->scrub.offset;
     r->asked++;
     rw_repair_ask(r);
 }

@@ -16,6 +16,10 @@
  * very batch. So a second round asks for the offset that the damaged header names, and only writes
  * over it.
  *
+ * A former copy withholds a batch between a gap and lost records, because its offset may be
+ * corrupt. If no replica has anything else, a leader asks in a third round for a batch that ends
+ * exactly where the stretch does, and takes it unless the damaged header is that of another batch.
+ *
  * Of two copies that have compacted differently, one may have the value of a key whose tombstone
  * the other has dropped. So they are mixed only if neither has dropped one from the stretch on.
  */
@@ -41,6 +45,8 @@ static void report_success(struct rw_repair *r)
         return;
     }
     rw_metric_add(r->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
+    if (r->round == RW_ASK_FOR_LAST_COPY && r->source == RW_FROM_FORMER_COPY)
+        report(r, RW_WARN, "cannot confirm the offsets of the last remaining copy of a batch");
     if (r->source == RW_FROM_BACKUP)
         (void)rw_ranges_add(&r->backup.accepted,
                             (struct rw_range){r->scrub.offset, r->scrub.damage_below});
@@ -78,7 +84,9 @@ static bool is_given_up(const struct rw_repair *r)
 static struct rw_slice usable_batches(struct rw_repair *r, struct rw_log *log)
 {
     const struct rw_slice last = {r->batches.p + r->received_at, r->batches.n - r->received_at};
-    if (is_from_elsewhere(r))
+    if (r->round == RW_ASK_FOR_LAST_COPY && rw_scrub_contradicts(log, &r->scrub, last))
+        r->batches.n = r->received_at;
+    else if (is_from_elsewhere(r))
         r->batches.n = r->received_at + rw_scrub_vouched(log, &r->scrub, last, r->committed).n;
     return rw_slice(r->batches.p, r->batches.n);
 }
@@ -186,7 +194,7 @@ static void patched(struct rw_repair *r)
         extend_splice(r);
     } else if (r->code == RW_E_SHORT && is_from_elsewhere(r) && r->batches.n < RW_REPAIR_BYTES) {
         rw_repair_ask(r);
-    } else if (does_not_fit && r->asks_by_claim) {
+    } else if (does_not_fit && r->round == RW_ASK_BY_CLAIM) {
         rw_repair_ask_another(r);
     } else if (does_not_fit && may_splice(r)) {
         splice_batches(r);
@@ -219,7 +227,7 @@ void rw_repair_fill(struct rw_repair *r)
     r->source = RW_FROM_ITSELF;
     r->received_at = 0;
     r->asked = -1;
-    r->asks_by_claim = false;
+    r->round = RW_ASK_BY_OFFSET;
     if (r->batches.n)
         rw_repair_take(r);
     else
@@ -239,20 +247,39 @@ static void give_up(struct rw_repair *r)
         splice_batches(r);
 }
 
+static void begin_round(struct rw_repair *r, enum rw_repair_round round)
+{
+    rw_splice_free(r->splice);
+    r->splice = NULL;
+    r->round = round;
+    r->asked = -1;
+    rw_repair_ask_another(r);
+}
+
+/* Every replica has answered, and none has offered anything for the rest of the stretch. */
+static bool needs_last_copy(const struct rw_repair *r)
+{
+    const struct rw_partition *p = r->partition;
+    const struct rw_repair_obstacles *o = &r->obstacles;
+    return p->part.role == RW_PART_LEADER && !rw_log_is_contiguous(p->log) && o->silent < 0 &&
+           !o->do_not_fit && !o->could_revive && o->intact_from >= r->scrub.damage_below &&
+           !(r->splice && rw_splice_is_usable(r->splice));
+}
+
 void rw_repair_exhausted(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
     const struct rw_repair_obstacles *o = &r->obstacles;
     const bool is_dead_end = r->splice && !rw_splice_is_usable(r->splice) && !is_given_up(r);
-    if (!r->asks_by_claim && (r->splice ? is_dead_end : r->claimed > r->scrub.offset)) {
-        rw_splice_free(r->splice);
-        r->splice = NULL;
-        r->asks_by_claim = true;
-        r->asked = -1;
-        rw_repair_ask_another(r);
+    if (r->round == RW_ASK_BY_OFFSET && (r->splice ? is_dead_end : r->claimed > r->scrub.offset)) {
+        begin_round(r, RW_ASK_BY_CLAIM);
         return;
     }
-    r->asks_by_claim = false;
+    if (r->round != RW_ASK_FOR_LAST_COPY && needs_last_copy(r)) {
+        begin_round(r, RW_ASK_FOR_LAST_COPY);
+        return;
+    }
+    r->round = RW_ASK_BY_OFFSET;
     r->next = r->splice ? r->splice->next : r->scrub.offset;
     r->code = RW_OK;
     r->silent = o->silent >= 0 ? o->silent : r->silent;

@@ -822,7 +822,7 @@ static int64_t read_former(struct log_test *t, int64_t offset)
 {
     struct rw_log_range range = {0};
     struct rw_former_read former;
-    const int rc = rw_log_read_former(t->log, offset, UINT32_MAX, &range, &former);
+    const int rc = rw_log_read_former(t->log, offset, 0, UINT32_MAX, &range, &former);
     const int64_t first = rc ? rc : former.is_confirmed ? range.first_offset : UNCONFIRMED;
     rw_log_range_release(&range);
     return first;

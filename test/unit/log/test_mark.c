@@ -282,7 +282,7 @@ static void a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fail
         open_log(&l, (struct rw_log_open_args){.is_replica = true});
         if (rw_log_end(l.t.log) < END || !was_cut) {
             struct rw_former_read former;
-            assert_int_equal(rw_log_read_former(l.t.log, 0, UINT32_MAX, &range, &former), RW_OK);
+            assert_int_equal(rw_log_read_former(l.t.log, 0, 0, UINT32_MAX, &range, &former), RW_OK);
             assert_int_equal(former.dropped_below, 0);
             assert_int_equal(range.n, BATCHES * l.batch_bytes);
             rw_log_range_release(&range);
