@@ -438,10 +438,19 @@ static struct trail trail_from(uint64_t at, int64_t offset)
     return (struct trail){at, offset, offset, 0};
 }
 
+enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23, AT_COUNT = 57 };
+
+/* The magic byte alone is too little: one byte before a header, leader epoch 2 takes its place. */
+static bool looks_like_header(const struct rw_scan *s, uint64_t at, const uint8_t *p)
+{
+    return p[16] == RW_BATCH_MAGIC &&
+           (at + RW_BATCH_PREFIX_SIZE + rw_load_be32(p + AT_LENGTH) <= s->limit ||
+            rw_load_be32(p + AT_COUNT) - 1 == rw_load_be32(p + AT_LAST_OFFSET_DELTA));
+}
+
 /* p: the header at `at`, which is the next of the trail. */
 static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
 {
-    enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23, AT_COUNT = 57 };
     t->length = rw_load_be32(p + AT_LENGTH);
     t->at = at + RW_BATCH_PREFIX_SIZE + t->length;
     if (rw_max(t->by_delta, t->by_count) >= INT64_MAX - UINT32_MAX - 1)
@@ -516,7 +525,7 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
     const bool is_candidate = plausible(s, p) && !is_refuted;
     if (is_candidate && is_expected && (rc = correct_trail(s, t, at, offset)) != RW_OK)
         return rc;
-    if (at == t->at && (is_expected || p[16] == RW_BATCH_MAGIC)) /* else a length was wrong */
+    if (at == t->at && (is_expected || looks_like_header(s, at, p))) /* else a length was wrong */
         follow_trail(t, at, p);
     rc = is_candidate ? try_at(s, at, offset, is_expected) : RW_E_CORRUPT;
     return rc == RW_OK ? 1 : rc == RW_E_CORRUPT || rc == RW_E_SHORT ? 0 : rc;

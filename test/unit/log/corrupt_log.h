@@ -9,7 +9,14 @@
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
 /* The lowest byte of each field. */
-enum { OFFSET_AT = 7, EPOCH_AT = 15, MAGIC_AT = 16, ATTRIBUTES_AT = 22, LAST_OFFSET_DELTA_AT = 26 };
+enum {
+    OFFSET_AT = 7,
+    LENGTH_AT = 11,
+    EPOCH_AT = 15,
+    MAGIC_AT = 16,
+    ATTRIBUTES_AT = 22,
+    LAST_OFFSET_DELTA_AT = 26
+};
 
 /* The last two are for the manifest only. */
 enum fate { INTACT, LOST, CORRUPT, FIRST_SLOT_CORRUPT, SECOND_SLOT_CORRUPT, FATES };

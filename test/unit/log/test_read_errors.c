@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 
-enum { BATCHES = END / RECORDS, LENGTH_AT = 11, RECORD_AT = RW_BATCH_HEADER_SIZE };
+enum { BATCHES = END / RECORDS, RECORD_AT = RW_BATCH_HEADER_SIZE };
 
 struct corruption {
     int64_t offset;
