@@ -475,13 +475,18 @@ static int correct_trail(struct rw_scan *s, struct trail *t, uint64_t at, int64_
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }
 
+static bool is_one_bit(uint64_t bits)
+{
+    return bits && !(bits & (bits - 1));
+}
+
 /* The header after a corrupt length may have a corrupt offset. It continues the trail all the same
  * if one flipped bit explains its position, and there is no header where the length points. */
 static int correct_length(struct rw_scan *s, struct trail *t, uint64_t at, const uint8_t *p)
 {
     struct rw_batch b;
     const uint64_t flipped = t->length ^ (t->length + at - t->at);
-    if (!flipped || flipped & (flipped - 1) || rw_batch_decode(p, RW_BATCH_HEADER_SIZE, &b) ||
+    if (!is_one_bit(flipped) || rw_batch_decode(p, RW_BATCH_HEADER_SIZE, &b) ||
         b.records_count - 1 != b.last_offset_delta)
         return RW_OK;
     const int rc = peek_header(s, t->at, &b);
@@ -490,7 +495,7 @@ static int correct_length(struct rw_scan *s, struct trail *t, uint64_t at, const
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }
 
-/* Where a trail gives two offsets, a flipped bit can turn the right one into the other. So the
+/* Where a trail gives two offsets, a flipped bit may turn the right one into the other. Then the
  * header at `at` has the expected offset only if what follows does not confirm the other one. */
 static int has_expected_offset(struct rw_scan *s, const struct trail *t, uint64_t at,
                                int64_t offset, bool *ret_has)
@@ -499,7 +504,7 @@ static int has_expected_offset(struct rw_scan *s, const struct trail *t, uint64_
     /* Without gaps, the trail tells which of two overlapping batches is right. */
     const bool is_doubted = at == s->doubted_at && !(s->contiguous && at == t->at);
     *ret_has = is_expected_by(t, offset) && !is_doubted;
-    if (!*ret_has || t->by_delta == t->by_count)
+    if (!*ret_has || !is_one_bit((uint64_t)t->by_delta ^ (uint64_t)t->by_count))
         return RW_OK;
     int rc = peek_header(s, at, &b);
     b.base_offset = offset == t->by_delta ? t->by_count : t->by_delta;

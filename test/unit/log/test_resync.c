@@ -72,6 +72,21 @@ static void a_leader_epoch_is_not_taken_for_the_magic_byte(void **state)
     log_test_deinit(&t);
 }
 
+/* The corrupt delta leads to offset 8, where the next batch would end at the synced mark. */
+static void two_flipped_bits_are_no_reason_to_doubt_an_offset(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_path path;
+    fill(&t, SECOND_BASE);
+    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    rw_sim_disk_shorten(t.disk, path.s, (uint64_t)t.config.segment_bytes / PER_SEGMENT * 2);
+    flip(&t, 0, LAST_OFFSET_DELTA_AT, RECORDS);
+    open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE});
+    assert_false(rw_log_has_damage_in(t.log, (struct rw_range){RECORDS, 2L * RECORDS}));
+    log_test_deinit(&t);
+}
+
 static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **state)
 {
     (void)state;
@@ -90,6 +105,7 @@ int main(void)
         cmocka_unit_test(corruption_does_not_hide_an_unsynced_batch_that_was_lost),
         cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
         cmocka_unit_test(a_leader_epoch_is_not_taken_for_the_magic_byte),
+        cmocka_unit_test(two_flipped_bits_are_no_reason_to_doubt_an_offset),
         cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
