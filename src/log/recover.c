@@ -108,6 +108,9 @@ static int trust_segment(struct rw_log *log, struct rw_segment *s,
         rc = rw_log_find_end(log, s, next_base, mark, ret_next, &torn);
     /* The mark said clean, the file does not: believe the file. */
     torn |= log->is_served && !log->contiguous && *ret_next > args->recovery_point;
+    /* rw_log_find_end() confirms no offsets, so its findings must not raise the mark. */
+    if (torn && last && log->is_served)
+        rw_log_forget_damage(log, (struct rw_range){mark, INT64_MAX});
     if (!rc && torn && last && !log->read_only)
         rc = rw_log_recover_segment(log, s, next_base, args, &(struct rw_resume_point){0}, ret_next,
                                     ret_stop);

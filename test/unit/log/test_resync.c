@@ -99,6 +99,29 @@ static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **
     log_test_deinit(&t);
 }
 
+static void a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log(void **state)
+{
+    (void)state;
+    for (unsigned variant = 0; variant < 4; variant++) {
+        struct log_test t;
+        const struct rw_log_open_args args = {
+            .is_replica = variant & 1U, .clean = variant & 2U, .recovery_point = END};
+        create(&t);
+        t.config.cleanup_compact = true;
+        t.config.index_interval_bytes = INT32_MAX; /* an entry would lead past the corruption */
+        rw_log_configure(t.log, &t.config);
+        append_up_to(&t, END);
+        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE + RECORDS), RW_OK);
+        log_test_close(&t, true);
+        flip(&t, END - 2 * RECORDS, MAGIC_AT, 1);
+        flip(&t, END - RECORDS, OFFSET_AT, 0x40);
+        open_log(&t, args);
+        assert_in_range(rw_log_end(t.log), args.is_replica ? SECOND_BASE + RECORDS : END, END);
+        assert_false(rw_log_has_damage_in(t.log, (struct rw_range){END, INT64_MAX}));
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +130,7 @@ int main(void)
         cmocka_unit_test(a_leader_epoch_is_not_taken_for_the_magic_byte),
         cmocka_unit_test(two_flipped_bits_are_no_reason_to_doubt_an_offset),
         cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
+        cmocka_unit_test(a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
