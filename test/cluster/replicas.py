@@ -108,12 +108,41 @@ def _():
     same(820, c.write("t", ["next"]), "the next offset")
 
 
+def errors_with_lease(ask):
+    """A leader reports no gap while it has no lease, which a busy machine can end at any time."""
+
+    def response():
+        got = ask()
+        return "a newer leader may have" not in str(got) and got
+
+    return errors(until(response, "the leader has no lease"))
+
+
+@scenario("a leader that may have been replaced reports no gap in a producer's sequence")
+def _():
+    def send(node, sequence):
+        rows = [{"index": 0, "records": batch([b"v"], pid=7, epoch=0, sequence=sequence)}]
+        topics = [{"name": "t", "partition_data": rows}]
+        return errors(c[node].ask("Produce", 8, acks=-1, timeout_ms=60000, topic_data=topics))
+
+    c = Cluster(network=Relays())
+    c.create("t", [(1, 2, 3)])
+    until(lambda: not send(1, 0), "the first batch is refused")
+    c.cut_off(c[1])
+    c.settled("t")
+    successor = c.partitions("t")[0].leader
+    until(lambda: not send(successor, 1), "the second batch is refused")
+    same(["NOT_ENOUGH_REPLICAS"] * 6, [e for _ in range(6) for e in send(1, 2)], "the old leader")
+    same([], send(successor, 2), "the new leader")
+
+
 @scenario("a gap that a refusal has made is no error of the producer; a real one is")
 def _():
     def send(producer, sequence, value=b"v", node=2):
         rows = [{"index": 0, "records": batch([value], pid=producer, epoch=0, sequence=sequence)}]
         topics = [{"name": "t", "partition_data": rows}]
-        return errors(c[node].ask("Produce", 8, acks=-1, timeout_ms=60000, topic_data=topics))
+        request = {"acks": -1, "timeout_ms": 60000, "topic_data": topics}
+        return errors_with_lease(lambda: c[node].ask("Produce", 8, **request))
 
     def is_real_when_repeated(sequence):
         same(behind * 3 + real, [e for _ in range(4) for e in send(7, sequence)], "the answers")
@@ -143,7 +172,7 @@ def _():
         return {"acks": -1, "timeout_ms": 60000, "topic_data": topics}
 
     def send(*what):
-        return errors(client.ask("Produce", 8, **request(*what)))
+        return errors_with_lease(lambda: client.ask("Produce", 8, **request(*what)))
 
     c, behind = Cluster(), ["NOT_ENOUGH_REPLICAS"]
     client = c[2].client()

@@ -658,6 +658,11 @@ static void produce_refused_by_coordinator(struct rw_txn_held *h, int16_t error)
     produce_item_finished(item->leg);
 }
 
+static bool may_have_successor(const struct rw_partition *p)
+{
+    return p->part.isr.n_followers > 0 && !rw_link_has_lease(p->shard);
+}
+
 static void produce_append_finished(struct rw_partition_append *a)
 {
     struct produce_item *item = RW_CONTAINER(a, struct produce_item, in);
@@ -677,9 +682,12 @@ static void produce_append_finished(struct rw_partition_append *a)
         produce_item_finished(item->leg);
         return;
     }
-    if (a->append.code == RW_E_SEQUENCE && a->append.args.awaits_repair) {
+    if (a->append.code == RW_E_SEQUENCE &&
+        (a->append.args.awaits_repair || may_have_successor(p))) {
         item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS;
-        item->why = "its earlier batches may lie in damage that waits for another replica";
+        item->why = a->append.args.awaits_repair
+                        ? "its earlier batches may lie in damage that waits for another replica"
+                        : "a newer leader may have its earlier batches";
         produce_item_finished(item->leg);
         return;
     }
@@ -717,9 +725,8 @@ static void produce_append_finished(struct rw_partition_append *a)
 static bool may_be_replaced(const struct produce_item *item)
 {
     const struct rw_partition *p = item->in.written_by;
-    return p->part.isr.n_followers > 0 &&
-           !rw_partition_has_reached(p, RW_MARK_COMMITTED, item->waiter.offset) &&
-           !rw_link_has_lease(p->shard);
+    return !rw_partition_has_reached(p, RW_MARK_COMMITTED, item->waiter.offset) &&
+           may_have_successor(p);
 }
 
 static void produce_acked(struct rw_waiter *w)
