@@ -4,6 +4,7 @@
 import glob
 import os
 import pathlib
+import re
 import shutil
 import time
 
@@ -216,6 +217,24 @@ def _():
     write_file(c[3].data + "/replication-offset-checkpoint", "0\n1\nt 0 1\n")
     start(c, c[3])
     c[3].says("the replica lacks committed records.*t-0 end=0 expected=1")
+    is_whole_everywhere(c, "t", ["acknowledged"])
+
+
+@scenario("a replica whose directory is missing logs a warning")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)])
+    c.create("empty", [(1, 2, 3)])
+    c.write("t", ["acknowledged"])
+    c.settled("t")
+    for node, end in (c[2], c[2].stop), (c[3], c[3].kill):
+        end()
+        shutil.rmtree(node.data + "/t-0")
+        write_file(node.data + "/replication-offset-checkpoint", "0\n1\nt 0 1\n")
+        start(c, node)
+        node.says("the directory of a replica is missing.*t-0 end=1")
+        assert not re.search("replica is missing.*empty-0", node.log()), "a false warning"
+        c.settled("t")
     is_whole_everywhere(c, "t", ["acknowledged"])
 
 

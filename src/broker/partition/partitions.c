@@ -8,6 +8,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/partition/sync_rounds.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
@@ -180,6 +181,20 @@ static void read_checkpoints(struct rw_partition *p)
         rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_HIGH_WATERMARK, p->topic, p->index);
 }
 
+/* A partition that has never had a record has no directory either. */
+static void report_missing_directory(const struct rw_partition *p, int64_t summary_end)
+{
+    const struct rw_log_dir *dir = p->shard->broker->store->dir;
+    int64_t end = summary_end;
+    for (int i = 0; i < RW_CHECKPOINTS; i++)
+        end = rw_max(end, rw_log_dir_checkpoint(dir, (enum rw_checkpoint)i, p->topic, p->index));
+    if (end > 0)
+        rw_diag(p->shard->env->diag, RW_WARN, "partition",
+                "the directory of a replica is missing, so its records will be copied from the "
+                "leader; unless you removed it or recreated the topic, check the disk",
+                rw_kv_str("dir", p->dir), rw_kv_int("end", end));
+}
+
 /* What the last broker on this directory has left of it. */
 static enum rw_summary_state look_for_files(struct rw_partition *p, enum rw_partition_origin origin,
                                             struct rw_log_summary *summary)
@@ -189,6 +204,9 @@ static enum rw_summary_state look_for_files(struct rw_partition *p, enum rw_part
         return RW_SUMMARY_NO_FILES;
     enum rw_summary_state known =
         rw_summaries_find(store->summaries, p->topic_id, p->index, summary);
+    if (origin == RW_PARTITION_REFILLED &&
+        (known == RW_SUMMARY_GONE || known == RW_SUMMARY_NO_FILES))
+        report_missing_directory(p, summary->end);
     if (known == RW_SUMMARY_GONE && origin == RW_PARTITION_REFILLED) {
         read_checkpoints(p);
         rw_log_summary_init(summary);
