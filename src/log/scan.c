@@ -109,20 +109,41 @@ static int check_batch_crc(struct rw_scan *s, uint64_t at, const struct rw_batch
     return RW_OK;
 }
 
-/* Decodes the header at `at` without giving up the bytes in memory. RW_E_CORRUPT: there is none. */
+/* Copies the header at `at` without giving up the bytes in memory. RW_E_CORRUPT: there is none. */
+static int peek_bytes(struct rw_scan *s, uint64_t at, uint8_t ret_header[RW_BATCH_HEADER_SIZE])
+{
+    size_t got = RW_BATCH_HEADER_SIZE;
+    int rc = RW_OK;
+    if (at + got > s->limit)
+        return RW_E_CORRUPT;
+    if (at >= s->p_at && at + got <= s->p_at + s->p_n)
+        memcpy(ret_header, s->p + (at - s->p_at), got);
+    else
+        rc = rw_file_read_at(s->file, at, ret_header, got, &got);
+    return rc ? rc : got < RW_BATCH_HEADER_SIZE ? RW_E_CORRUPT : RW_OK;
+}
+
+/* Decodes that header. */
 static int peek_header(struct rw_scan *s, uint64_t at, struct rw_batch *ret_batch)
 {
     uint8_t header[RW_BATCH_HEADER_SIZE];
-    size_t got = sizeof(header);
-    int rc = RW_OK;
-    if (at + sizeof(header) > s->limit)
-        return RW_E_CORRUPT;
-    if (at >= s->p_at && at + sizeof(header) <= s->p_at + s->p_n)
-        memcpy(header, s->p + (at - s->p_at), sizeof(header));
-    else
-        rc = rw_file_read_at(s->file, at, header, sizeof(header), &got);
+    const int rc = peek_bytes(s, at, header);
     header[16] = RW_BATCH_MAGIC; /* a wrong one does not make its offset wrong */
-    return rc ? rc : rw_batch_decode(header, got, ret_batch) ? RW_E_CORRUPT : RW_OK;
+    return rc ? rc : rw_batch_decode(header, sizeof(header), ret_batch) ? RW_E_CORRUPT : RW_OK;
+}
+
+/* Like peek_header(), but a header with another invalid field still tells its offset. */
+static int peek_offset(struct rw_scan *s, uint64_t at, struct rw_batch *ret_batch)
+{
+    uint8_t header[RW_BATCH_HEADER_SIZE];
+    int rc = peek_header(s, at, ret_batch);
+    if (rc != RW_E_CORRUPT || (rc = peek_bytes(s, at, header)) != RW_OK)
+        return rc;
+    if (header[16] != RW_BATCH_MAGIC || rw_load_be64(header) >= INT64_MAX)
+        return RW_E_CORRUPT;
+    *ret_batch = (struct rw_batch){.base_offset = (int64_t)rw_load_be64(header),
+                                   .batch_length = RW_BATCH_HEADER_SIZE - RW_BATCH_PREFIX_SIZE};
+    return RW_OK;
 }
 
 /* Damage before a batch says nothing of its offset, which may have a wrong bit too. Where offsets
@@ -216,7 +237,7 @@ static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
     uint64_t at = s->next;
     for (int i = 0; i < WITNESSES_MAX; i++) {
         at += rw_batch_size(&next);
-        int rc = peek_header(s, at, &next);
+        int rc = peek_offset(s, at, &next);
         if (rc)
             return rc == RW_E_CORRUPT ? RW_OK : rc;
         if (next.base_offset > s->offset + b->last_offset_delta && next.base_offset < s->below)

@@ -339,6 +339,27 @@ static void a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before(void **sta
     rw_buf_deinit(&batch);
 }
 
+static void a_corrupt_header_still_refutes_the_offset_before_it(void **state)
+{
+    (void)state;
+    enum { BATCHES = 3, SHIFT = 32 };
+    struct rw_buf bytes = {0}, batch = {0};
+    log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
+    for (int offset = 0; offset < BATCHES; offset++) {
+        rw_batch_set_base_offset(batch.p, offset == 0 ? SHIFT : offset);
+        rw_buf_add(&bytes, batch.p, batch.n);
+    }
+    for (size_t at = OFFSET_AT + 1; at < RW_BATCH_HEADER_SIZE; at++) {
+        for (unsigned bit = 0; bit < 8; bit++) {
+            bytes.p[batch.n + at] ^= (uint8_t)(1U << bit);
+            assert_int_not_equal(first_intact(&bytes, SHIFT + 1, false), 0);
+            bytes.p[batch.n + at] ^= (uint8_t)(1U << bit);
+        }
+    }
+    rw_buf_deinit(&bytes);
+    rw_buf_deinit(&batch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -353,6 +374,7 @@ int main(void)
         cmocka_unit_test(a_replica_that_cannot_read_its_latest_epoch_is_copied),
         cmocka_unit_test(two_adjacent_flipped_offsets_do_not_pass_for_compaction),
         cmocka_unit_test(a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before),
+        cmocka_unit_test(a_corrupt_header_still_refutes_the_offset_before_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
