@@ -68,6 +68,7 @@ void rw_txn_add_partitions(struct rw_machine *m, struct rw_ask *a)
             is_new && add->mode == RW_TXN_VERIFY ? RW_KERR_TRANSACTION_ABORTABLE : error;
         any_new |= is_new;
     }
-    if (any_new && add->mode != RW_TXN_VERIFY)
+    const bool needs_record = add->mode == RW_TXN_ADD && add->n > 0 && !error; /* see README.md */
+    if (needs_record || (any_new && add->mode != RW_TXN_VERIFY))
         store_added(m, t, add);
 }

@@ -37,8 +37,12 @@ static int16_t check_same_outcome(const struct rw_txn *t, bool commit)
 static int16_t end_in_same_epoch(struct rw_machine *m, const struct rw_txn *t, bool commit)
 {
     struct rw_txn_stored next = t->stored;
-    if (next.status != RW_TXN_ONGOING)
-        return check_same_outcome(t, commit);
+    if (next.status != RW_TXN_ONGOING) {
+        const int16_t error = check_same_outcome(t, commit);
+        if (!error) /* it may only look like a retry: see README.md */
+            rw_txn_store(m, t->id, &next);
+        return error;
+    }
     next.client_version = 0;
     store_prepared(m, t, &next, commit);
     return RW_KERR_NONE;

@@ -6,7 +6,7 @@ import itertools
 
 import confluent_kafka as ck
 
-from kit import SPREAD, Cluster, main, numbered, same, scenario, step, until
+from kit import SPREAD, Cluster, errors, main, numbered, same, scenario, step, until
 from kit.clients import EAGER, Client
 from kit.health import is_missed
 from kit.relays import Relays
@@ -106,6 +106,24 @@ def _(is_closed):
     surely(lambda: p.end(False))
     until(lambda: p.state() == "CompleteAbort", "the transaction does not end")
     same([b"a"], read_committed(Anywhere(c), "t"), "the committed records")
+
+
+@scenario("a replaced coordinator does not take a commit for a retry of the last one", long=True)
+def _():
+    c = Cluster(network=Relays())
+    p = begin(c, False)
+    p.write("t", 1, b"a")
+    surely(lambda: p.end(True))
+    until(lambda: p.state() == "CompleteCommit", "the transaction does not end")
+    step("node 1 loses the controller, while its followers still fetch")
+    c.network.cut(c[1], [node for node in c.nodes if node not in c.brokers])
+    c.away.add(c[1])
+    c.settled(STATE)
+    p.write("t", 1, b"b")
+    who = {"transactional_id": p.name, "producer_id": p.id, "producer_epoch": p.epoch}
+    assert errors(c[1].ask("EndTxn", 4, committed=True, **who)), "the old coordinator commits"
+    surely(lambda: p.end(True))
+    until(lambda: read_committed(Anywhere(c), "t", 1) == [b"a", b"b"], "a record is missing")
 
 
 @scenario("a list of transactions names the coordinators that it lacks")

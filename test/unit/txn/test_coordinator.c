@@ -368,6 +368,27 @@ static void random_history(struct rw_random *random)
     rig_deinit(&r);
 }
 
+static void a_retry_before_version_2_is_confirmed_by_a_record(void **state)
+{
+    struct rig r;
+    struct client c = client_of("a", false);
+    (void)state;
+    begin_at_epoch(&r, &c, 0);
+    int64_t end = r.m.end;
+    assert_int_equal(add_partition(&r, &c, 0), 0);
+    assert_int_equal(r.m.end, end + 1);
+    assert_int_equal(end_txn(&r, &c, true), 0);
+    report_markers(&r, take_markers(&r), 0);
+    end = r.m.end;
+    assert_int_equal(end_txn(&r, &c, false), RW_KERR_INVALID_TXN_STATE);
+    assert_int_equal(r.m.end, end);
+    assert_int_equal(end_txn(&r, &c, true), 0);
+    assert_int_equal(r.m.end, end + 1);
+    assert_int_equal(stored_of(&r, &c)->status, RW_TXN_COMPLETE_COMMIT);
+    assert_true(rw_list_empty(&r.m.effects));
+    rig_deinit(&r);
+}
+
 static void replay_equals_live(void **state)
 {
     (void)state;
@@ -381,6 +402,7 @@ int main(void)
         cmocka_unit_test(time_out_in_the_last_epoch_is_survived),
         cmocka_unit_test(fencing_raises_the_epoch_once_while_markers_fail),
         cmocka_unit_test(next_transaction_waits_for_the_latest_markers),
+        cmocka_unit_test(a_retry_before_version_2_is_confirmed_by_a_record),
         property_test(replay_equals_live),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
