@@ -99,7 +99,9 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
         v.epochs_crc = v.epochs == RW_EPOCHS_VERIFIED ? e->epochs_crc : RW_NO_EPOCHS_CRC;
     v.must_confirm_epochs =
         e->is_synced_always && (v.epochs == RW_EPOCHS_UNKNOWN || has_lost_manifest(e));
-    v.must_confirm_end = e->is_replica && ((e->is_compacted && has_lost_manifest(e)) ||
+    /* A bad slot may have been the newer one, which admitted further gaps. */
+    const bool are_gaps_unknown = has_lost_manifest(e) || e->has_bad_slot;
+    v.must_confirm_end = e->is_replica && ((e->is_compacted && are_gaps_unknown) ||
                                            (!e->is_contiguous && has_lost_last_segment(e)));
     /* Compaction may have merged that segment into an earlier one, but then it admitted gaps. */
     v.must_bound_end = e->is_served && !e->is_replica && !e->is_contiguous && e->last_base >= 0 &&

@@ -70,18 +70,18 @@ static void a_replica_never_presents_a_flipped_epoch_as_fact(void **state)
     }
 }
 
-static void a_compacted_replica_without_a_manifest_doubts_a_final_gap(void **state)
+static void a_compacted_replica_without_a_whole_manifest_doubts_a_final_gap(void **state)
 {
     (void)state;
     struct log_test t;
-    for (int i = 0; i < 8; i++) {
+    for (int i = 4 * LOST; i < 4 * FATES; i++) {
         const bool is_flipped = i % 2;
         fill(&t, END);
         t.config.cleanup_compact = true;
         damage(&t, RW_CONTIGUOUS_NAME, LOST);
-        damage(&t, RW_MANIFEST_NAME, i / 2 % 2 ? LOST : CORRUPT);
+        damage(&t, RW_MANIFEST_NAME, (enum fate)(i / 4));
         flip(&t, END - RECORDS, OFFSET_AT, is_flipped ? 0x20 : 0);
-        open_log(&t, (struct rw_log_open_args){.is_replica = true, .clean = i / 4});
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .clean = i / 2 % 2});
         assert_int_equal(rw_log_is_suspect(t.log), is_flipped);
         log_test_deinit(&t);
     }
@@ -905,7 +905,7 @@ int main(void)
         cmocka_unit_test(a_replica_never_ends_inside_of_a_corrupt_batch),
         cmocka_unit_test(a_corrupt_batch_opens_no_transaction),
         cmocka_unit_test(a_flipped_offset_does_not_confirm_the_one_before_it),
-        cmocka_unit_test(a_compacted_replica_without_a_manifest_doubts_a_final_gap),
+        cmocka_unit_test(a_compacted_replica_without_a_whole_manifest_doubts_a_final_gap),
         cmocka_unit_test(a_replica_without_a_manifest_does_not_believe_its_checkpoint),
         cmocka_unit_test(a_lazy_replica_is_copied_only_if_its_epochs_decrease),
         cmocka_unit_test(a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes),
