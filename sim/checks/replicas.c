@@ -330,13 +330,19 @@ static bool has_all(const struct rw_sim_history *h, int node)
     return h->replicas[node].durable >= h->end || h->replicas[node].promised >= h->end;
 }
 
+/* The winner of an unclean election may still be syncing records that others know as committed. */
+static bool is_syncing_old_history(const struct rw_sim_history *h, int node)
+{
+    return h->replicas[node].end >= h->end && h->entries[h->end - 1].leader_epoch < h->first_epoch;
+}
+
 void rw_sim_check_in_sync(const struct rw_sim_history *h)
 {
     for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
-        RW_SIM_CHECK(!(h->state.isr >> node & 1) || has_all(h, node),
-                     "not in sync: %d is in the in-sync set of %s with %" PRId64 " of %" PRId64
-                     " records",
-                     node, h->name, h->replicas[node].durable, h->end);
+        RW_SIM_CHECK(
+            !(h->state.isr >> node & 1) || has_all(h, node) || is_syncing_old_history(h, node),
+            "not in sync: %d is in the in-sync set of %s with %" PRId64 " of %" PRId64 " records",
+            node, h->name, h->replicas[node].durable, h->end);
 }
 
 static void check_commit(const struct rw_sim_history *h)
@@ -450,7 +456,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];
     /* Its leader counts on what it had, until it hears of the loss or of the hole. */
-    if (disk_may_lie(n) && (seen->incarnation != n->incarnation || part->has_hole) &&
+    if (disk_may_lie(n) &&
+        (seen->incarnation != n->incarnation || part->has_hole || part->has_lost) &&
         seen->durable > seen->promised)
         seen->promised = seen->durable;
     if (seen->incarnation != n->incarnation) {
