@@ -8,7 +8,7 @@ from collections import Counter
 
 # With any number of backslashes, so that a text reads the same before and after it is escaped.
 ESCAPE = re.compile(r"\\+(?:u([0-9a-fA-F]{4})|x([0-9a-fA-F]{2})|([nrt]))?")
-NO_WORD = re.compile(r"\x1b\[[\d;]*m|(?<=\d)T(?=\d)")  # colours, and the T of a date
+NO_WORD = re.compile(r"\x1b\[[\d;]*m|(?<=\d)t(?=\d)")  # colours, and the T of a date
 WORD, SIGNS = re.compile(r"[^\W_]+"), re.compile(r"[^\w\s]{3,}")
 PART_MIN = 4  # a shorter word is inside another one by chance
 
@@ -26,7 +26,7 @@ class Text:
     @property
     def plain(self) -> str:
         if self._plain is None:
-            self._plain = NO_WORD.sub(" ", ESCAPE.sub(_unescape, self._written)).casefold()
+            self._plain = NO_WORD.sub(" ", ESCAPE.sub(_unescape, self._written).casefold())
         return self._plain
 
     def has(self, part: str) -> bool:

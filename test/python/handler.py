@@ -587,7 +587,7 @@ def _():
             use(how)
             fields = dict(request="r1", order=4711, cart={"é": [1, None], "a": True}, note=None)
             for _ in range(2):
-                log.error('sold "%s"\nin Köln', "tea", exc_info=failure("4711 late"), extra=fields)
+                log.error('sold "%s"\nin Köln', "tea", exc_info=failure("4711 1t2"), extra=fields)
     """))
     got = lines()
     wanted = dict(request="r1", order=4711, cart={"é": [1, None], "a": True}, note=None)
