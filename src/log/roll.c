@@ -169,8 +169,12 @@ static int store_epochs(struct rw_log *log, const struct rw_buf *text, bool is_c
     int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
     if (!rc)
         rc = text->failed ? RW_E_NOMEM : rw_file_replace(log->env, path.s, text->p, text->n, true);
-    /* After a failure, batches will be synced that the file does not know. */
-    rw_log_note_number(log, &log->manifest.epochs_crc, rc ? RW_NO_EPOCHS_CRC : crc);
+    /* After a failure, batches will be synced that the file does not know. Recovery still uses it
+     * for the older ones, so its checksum is kept. */
+    struct rw_manifest *m = &log->manifest;
+    if (!rc || m->epochs_crc != RW_NO_EPOCHS_CRC)
+        rw_log_note_number(log, &m->outdated_epochs_crc, rc ? m->epochs_crc : 0);
+    rw_log_note_number(log, &m->epochs_crc, rc ? RW_NO_EPOCHS_CRC : crc);
     return rc ? rc : rw_log_sync_manifest(log);
 }
 

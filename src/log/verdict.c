@@ -36,6 +36,9 @@ static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
     if (e->read_only)
         return RW_EPOCHS_UNCHECKED;
     if (crc == RW_NO_EPOCHS_CRC) {
+        const int64_t outdated_crc = e->manifest->outdated_epochs_crc;
+        if (outdated_crc && outdated_crc != e->epochs_crc)
+            return RW_EPOCHS_UNKNOWN;
         const bool may_be_kafkas =
             e->manifest_state == RW_FILE_MISSING && is_readable && !e->has_own_files;
         return has_lost_manifest(e) && !may_be_kafkas ? RW_EPOCHS_UNKNOWN : RW_EPOCHS_UNCHECKED;

@@ -10,6 +10,7 @@
  *   has a checksum             has one more entry              VERIFIED, if both slots are intact
  *   says that there is none    missing                         VERIFIED, if both slots are intact
  *   has a checksum             anything else                   UNKNOWN
+ *   has an outdated checksum   does not match it               UNKNOWN
  *   corrupt                    any                             UNKNOWN
  *   missing, in a replica      missing or corrupt              UNKNOWN
  *   missing, in a replica      readable                        UNKNOWN, unless it may be Kafka's
@@ -56,7 +57,7 @@ struct rw_log_evidence {
 
 enum rw_epochs_verdict {
     RW_EPOCHS_VERIFIED,  /* the checkpoint overrules the batches */
-    RW_EPOCHS_UNCHECKED, /* no checksum was stored; a readable checkpoint is used as it is */
+    RW_EPOCHS_UNCHECKED, /* no current checksum; a readable checkpoint is used as it is */
     RW_EPOCHS_UNKNOWN    /* they are read from the batches, and need confirmation (headers.c) */
 };
 

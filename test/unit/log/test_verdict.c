@@ -17,11 +17,12 @@ static void pick_files(int *number, struct rw_log_evidence *e, struct rw_manifes
 {
     const int64_t stored[] = {RW_NO_EPOCHS_CRC, RW_NO_EPOCHS_FILE_CRC, CRC};
     const int64_t first_starts[] = {0, BASE, INT64_MAX};
-    int manifest = pick(number, 2 + 3 * 2 * 2 * 2) - 2, epochs = pick(number, 2 + 3 * 2 * 2) - 2;
+    int manifest = pick(number, 2 + 3 * 2 * 2 * 2 * 2) - 2, epochs = pick(number, 2 + 3 * 2 * 2) - 2;
     e->manifest_state = manifest < 0 ? (enum rw_file_state)(manifest + 2) : RW_FILE_READABLE;
     e->epochs_state = epochs < 0 ? (enum rw_file_state)(epochs + 2) : RW_FILE_READABLE;
     if (manifest >= 0) {
         m->epochs_crc = stored[pick(&manifest, 3)];
+        m->outdated_epochs_crc = pick(&manifest, 2) ? CRC : 0;
         m->first = pick(&manifest, 2) ? BASE : 0;
         m->sealed_below = BASE;
         e->has_bad_slot = pick(&manifest, 2);
@@ -72,7 +73,8 @@ static void check_epochs(const struct rw_log_evidence *e, const struct rw_recove
     assert_int_equal(v->epochs == RW_EPOCHS_VERIFIED, matches || is_unflushed);
     /* The next open must not take more for proven than this one. */
     assert_int_equal(v->epochs_crc != RW_NO_EPOCHS_CRC, v->epochs == RW_EPOCHS_VERIFIED);
-    if (stored != RW_NO_EPOCHS_CRC || e->manifest_state == RW_FILE_CORRUPT)
+    const bool has_changed = e->manifest->outdated_epochs_crc == CRC && e->epochs_crc != CRC;
+    if (stored != RW_NO_EPOCHS_CRC || has_changed || e->manifest_state == RW_FILE_CORRUPT)
         assert_int_not_equal(v->epochs, RW_EPOCHS_UNCHECKED);
 }
 

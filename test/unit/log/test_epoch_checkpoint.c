@@ -1,0 +1,52 @@
+/* Opens a replica whose epoch checkpoint is outdated, because the disk was full. */
+#include "replica_test.h"
+
+#include "log/checkpoint.h"
+
+/* The checkpoint then lacks the epoch of the last batch. */
+static void crash_with_a_full_disk(struct replica *r)
+{
+    fill(r, RECORDS);
+    copy_batch(r, end_of(r), epoch_of(BATCHES));
+    copy_batch(r, end_of(r) + RECORDS, epoch_of(BATCHES + 1));
+    rw_sim_disk_set_capacity(r->t.disk, 1);
+    assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
+    log_test_close(&r->t, false);
+    rw_sim_disk_set_capacity(r->t.disk, 0);
+}
+
+static void an_outdated_checkpoint_is_not_taken_for_corruption(void **state)
+{
+    (void)state;
+    struct replica r;
+    crash_with_a_full_disk(&r);
+    open_replica(&r, false, end_of(&r));
+    assert_false(rw_log_is_suspect(r.t.log));
+    log_test_deinit(&r.t);
+}
+
+static void a_flipped_bit_in_the_checkpoint_changes_no_batch(void **state)
+{
+    (void)state;
+    enum { CHECKPOINT_BYTES = sizeof("0\n5\n1 0\n2 4\n3 8\n4 12\n5 16\n") - 1 };
+    struct replica r;
+    struct rw_path path;
+    for (int i = 0; i < 8 * CHECKPOINT_BYTES; i++) {
+        crash_with_a_full_disk(&r);
+        assert_int_equal(rw_path_join(&path, r.t.dir, RW_EPOCHS_NAME, NULL), RW_OK);
+        assert_int_equal(
+            rw_sim_disk_rot(r.t.disk, path.s, (uint64_t)i / 8, (uint8_t)(1 << (i % 8))), RW_OK);
+        open_replica(&r, false, end_of(&r));
+        assert_int_equal(read_batches(&r), BATCHES + 2);
+        log_test_deinit(&r.t);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_outdated_checkpoint_is_not_taken_for_corruption),
+        cmocka_unit_test(a_flipped_bit_in_the_checkpoint_changes_no_batch),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
