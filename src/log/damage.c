@@ -118,6 +118,14 @@ int rw_log_demand_copy(struct rw_log *log)
     return rw_log_store_damage(log);
 }
 
+/* A truncation inside the first batch leaves offsets but no batch. Intact batches without epochs
+ * come from other programs. */
+bool rw_log_has_lost_epochs(struct rw_log *log)
+{
+    return rw_log_latest_epoch(log) < 0 && rw_log_start(log) < rw_log_end(log) &&
+           (rw_log_is_damaged(log) || rw_log_bytes(log) == 0);
+}
+
 bool rw_log_may_checkpoint_lag(const struct rw_log *log)
 {
     return log->may_checkpoint_lag;

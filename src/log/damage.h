@@ -35,6 +35,8 @@ bool rw_log_must_be_copied(struct rw_log *log);
 RW_MUST int rw_log_demand_copy(struct rw_log *log);
 /* [R] At the open, its epochs ascended, and a full disk could explain an outdated checkpoint. */
 bool rw_log_may_checkpoint_lag(const struct rw_log *log);
+/* No leader can check such a log for divergence, so it has to be copied again. */
+bool rw_log_has_lost_epochs(struct rw_log *log);
 
 /* [R] This replica has lost synced records. Opening the log sets the flag if the log ends below its
  * synced mark. Appends do not clear it, because more may be lost than the mark shows. */

@@ -354,13 +354,6 @@ void rw_partition_configure_log(struct rw_partition *p)
     rw_log_configure(p->log, &config);
 }
 
-/* No leader can check such a log for divergence, so it has to be copied again. */
-static bool has_lost_epochs(struct rw_log *log)
-{
-    return rw_log_latest_epoch(log) < 0 && rw_log_start(log) < rw_log_end(log) &&
-           rw_log_is_damaged(log);
-}
-
 void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
 {
     struct rw_part_event found = {.kind = kind,
@@ -372,7 +365,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
                                   .agree_from = rw_partition_agree_from(p),
                                   .high_watermark = p->found.high_watermark};
     if (kind == RW_PART_RECOVERED && p->found.has_replicas && !p->found.is_new) {
-        found.has_hole = rw_log_is_suspect(p->log) || has_lost_epochs(p->log);
+        found.has_hole = rw_log_is_suspect(p->log) || rw_log_has_lost_epochs(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     found.was_short = p->found.was_short = rw_log_was_short(p->log);

@@ -1,7 +1,8 @@
-/* Opens a replica whose epoch checkpoint is outdated, because the disk was full. */
+/* Opens a replica whose epoch checkpoint is outdated or cannot be used. */
 #include "replica_test.h"
 
 #include "log/checkpoint.h"
+#include "log/damage.h"
 
 /* The checkpoint then lacks the epoch of the last batch. */
 static void crash_with_a_full_disk(struct replica *r)
@@ -42,11 +43,29 @@ static void a_flipped_bit_in_the_checkpoint_changes_no_batch(void **state)
     }
 }
 
+/* Under a lazy flush policy, the epochs above the recovery point are read from the batches. */
+static void a_replica_that_has_only_a_gap_left_is_copied_again(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (int64_t end = 0; end <= RECORDS + 1; end++) {
+        fill(&r, RECORDS);
+        assert_int_equal(rw_log_truncate(r.t.log, end), RW_OK);
+        log_test_power_cut(&r.t, 1);
+        r.t.config.flush_messages = 1000;
+        open_replica(&r, false, 0);
+        assert_int_equal(rw_log_end(r.t.log), end);
+        assert_int_equal(rw_log_has_lost_epochs(r.t.log), end > 0 && end < RECORDS);
+        log_test_deinit(&r.t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_outdated_checkpoint_is_not_taken_for_corruption),
         cmocka_unit_test(a_flipped_bit_in_the_checkpoint_changes_no_batch),
+        cmocka_unit_test(a_replica_that_has_only_a_gap_left_is_copied_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,8 @@ static void pick_files(int *number, struct rw_log_evidence *e, struct rw_manifes
 {
     const int64_t stored[] = {RW_NO_EPOCHS_CRC, RW_NO_EPOCHS_FILE_CRC, CRC};
     const int64_t first_starts[] = {0, BASE, INT64_MAX};
-    int manifest = pick(number, 2 + 3 * 2 * 2 * 2 * 2) - 2, epochs = pick(number, 2 + 3 * 2 * 2) - 2;
+    int manifest = pick(number, 2 + 3 * 2 * 2 * 2 * 2) - 2,
+        epochs = pick(number, 2 + 3 * 2 * 2) - 2;
     e->manifest_state = manifest < 0 ? (enum rw_file_state)(manifest + 2) : RW_FILE_READABLE;
     e->epochs_state = epochs < 0 ? (enum rw_file_state)(epochs + 2) : RW_FILE_READABLE;
     if (manifest >= 0) {
