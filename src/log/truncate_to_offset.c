@@ -13,13 +13,15 @@
 #include "log/sync_point.h"
 #include "log/tail.h"
 
+enum { SCAN_BYTES = 64 << 10 };
+
 /* Gives `to` fresh indexes with the entries of the batches before `size`. */
 static int copy_entries(struct rw_log *log, struct rw_segment *from, struct rw_segment *to,
                         uint64_t size, const struct rw_resume_point *point)
 {
     struct rw_scan scan;
     int rc;
-    rw_log_scan(log, to, rw_resume_indexes(log, to, point), size, INT64_MAX, NULL, 64u << 10,
+    rw_log_scan(log, to, rw_resume_indexes(log, to, point), size, INT64_MAX, NULL, SCAN_BYTES,
                 &scan);
     /* From the batches, not from the old index: timestamps have to be found anyway, and a wrong
      * index would live on. The loop ends at the cut, or at damage that readers will report. */
@@ -163,14 +165,15 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
 /* What a segment has just below an offset. */
 enum predecessor { BATCH_OR_BASE, GAP, DAMAGE };
 
-static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t offset)
+static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t offset,
+                                       struct rw_locate *ret_last)
 {
     struct rw_segment *s = log->segments[i];
-    struct rw_locate last = {.at = s->size};
+    *ret_last = (struct rw_locate){.at = s->size};
     if (!log->manifest_file.is_kept || offset == s->base)
         return BATCH_OR_BASE;
-    const int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset - 1, &last);
-    if (!rc && last.at < s->size && rw_batch_last_offset(&last.batch) == offset - 1)
+    const int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset - 1, ret_last);
+    if (!rc && ret_last->at < s->size && rw_batch_last_offset(&ret_last->batch) == offset - 1)
         return BATCH_OR_BASE;
     return log->contiguous || rc == RW_E_CORRUPT ||
                    rw_log_has_damage_in(log, (struct rw_range){offset - 1, offset})
@@ -188,6 +191,22 @@ static int list_gap(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     return rc ? rc : rw_log_list_gap(log, (struct rw_range){end, offset});
 }
 
+/* A partial repair can leave stray bytes between the last batch that stays and the cut at `at`.
+ * Returns where they begin. No later repair would remove them, because they stand for no offset. */
+static uint64_t before_stray_bytes(struct rw_segment *s, const struct rw_locate *last, uint64_t at)
+{
+    if (last->at >= at || last->at + rw_batch_size(&last->batch) >= at)
+        return at;
+    struct rw_scan scan;
+    const uint8_t *bytes;
+    bool skipped = false;
+    rw_scan_init(&scan, s->file, last->at, at, NULL, SCAN_BYTES);
+    const bool is_intact = rw_scan_next_intact(&scan, &bytes, &skipped) == 1 && !skipped;
+    const bool is_last = is_intact && rw_scan_next_intact(&scan, &bytes, &skipped) == 0;
+    rw_scan_deinit(&scan);
+    return is_last ? last->at + rw_batch_size(&last->batch) : at;
+}
+
 static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
     if (offset < log->segments[0]->base)
@@ -201,7 +220,10 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
         rc = rw_log_unmark_contiguous(log);
     if (rc)
         return rc;
-    const enum predecessor predecessor = predecessor_of(log, i, offset);
+    struct rw_locate last;
+    const enum predecessor predecessor = predecessor_of(log, i, offset, &last);
+    if (predecessor == BATCH_OR_BASE)
+        at.at = before_stray_bytes(s, &last, at.at);
     if (predecessor == GAP)
         rc = list_gap(log, s, at.at, offset);
     if (!rc)
@@ -271,7 +293,8 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
  * Until then it can append behind a gap, but a batch behind missing ones would be unreadable. */
 static int begin_segment_at_end(struct rw_log *log, int64_t end)
 {
-    const enum predecessor predecessor = predecessor_of(log, log->segments_n - 1, end);
+    struct rw_locate last;
+    const enum predecessor predecessor = predecessor_of(log, log->segments_n - 1, end, &last);
     if (predecessor == BATCH_OR_BASE)
         return RW_OK;
     int rc = rw_log_roll_with_reserve(log, end);

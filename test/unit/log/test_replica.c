@@ -433,6 +433,23 @@ static void a_repair_leaves_no_stray_bytes(void **state)
     }
 }
 
+static void a_truncation_leaves_no_stray_bytes(void **state)
+{
+    (void)state;
+    for (int batch = 1; batch < PER_SEGMENT; batch++) {
+        struct replica r;
+        fill(&r, RECORDS);
+        log_test_close(&r.t, true);
+        insert_zeros_after(&r, batch - 1);
+        open_replica(&r, true, end_of(&r));
+        assert_int_equal(rw_log_truncate(r.t.log, batch * r.stride), RW_OK);
+        assert_int_equal(rw_log_bytes(r.t.log), (size_t)batch * r.batch_bytes);
+        assert_int_equal(read_batches(&r), batch);
+        assert_verifies(&r);
+        log_test_deinit(&r.t);
+    }
+}
+
 static void a_gap_that_was_cut_off_excuses_no_later_loss(void **state)
 {
     (void)state;
@@ -775,6 +792,7 @@ int main(void)
         cmocka_unit_test(a_truncation_removes_an_unreadable_tail_above_it),
         cmocka_unit_test(a_truncation_makes_no_wrong_offset_plausible),
         cmocka_unit_test(a_repair_leaves_no_stray_bytes),
+        cmocka_unit_test(a_truncation_leaves_no_stray_bytes),
         cmocka_unit_test(a_gap_that_was_cut_off_excuses_no_later_loss),
         cmocka_unit_test(an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do),
         cmocka_unit_test(a_gap_that_was_copied_is_no_wrong_offset),
