@@ -177,6 +177,24 @@ def _():
     assert "t-0: DIFFERENT" in said and "offset 0" in said and equal in said, said
 
 
+@scenario("corruption above the recovery point does not pass for replication lag")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2)])
+    for _ in range(3):
+        c.write("t", numbered("value", 10))
+    until(lambda: "from offset 0 to 30\n" in c.rollway("log", "compare", "t"), "a replica lags")
+    for node in c.brokers:
+        node.kill()
+    with open(c[2].data + "/replication-offset-checkpoint", "w") as high_watermarks:
+        high_watermarks.write("0\n1\nt 0 30\n")
+    with open(c[2].segments("t")[0], "r+b") as segment:
+        segment.seek(segment.read().index(b"value"))
+        segment.write(b"V")
+    said = rollway("log", "compare", c[1].data + "/t-0", c[2].data + "/t-0", status=8)
+    assert "cannot read offset 0" in said, said
+
+
 @scenario("a backup of a cluster is restored as one broker")
 def _():
     c = Cluster()

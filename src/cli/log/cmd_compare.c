@@ -37,6 +37,8 @@ static int open_replica(const struct subject *s, int i, struct opened *o, struct
         snprintf(o->name.s, sizeof(o->name.s), "%s%s%s", rw_cli_operand(s->client->cli, i),
                  s->is_in_data_dirs ? "/" : "", s->is_in_data_dirs ? s->name : "");
         rc = rw_replica_open_folder(&o->reader, NULL, o->name.s, err);
+        if (!rc)
+            rc = rw_replica_check_end(&o->reader, err);
     }
     o->reader.name = o->name.s;
     const struct rw_client_err why = *err;

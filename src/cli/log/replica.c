@@ -117,8 +117,20 @@ int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_home *home
     r->end = rw_log_end(r->log);
     if (beside.facts.high_watermark >= r->start && beside.facts.high_watermark < r->end)
         r->end = beside.facts.high_watermark;
+    r->high_watermark = beside.facts.high_watermark;
     r->is_compacted = !rw_log_is_contiguous(r->log);
     return RW_OK;
+}
+
+int rw_replica_check_end(const struct rw_replica_reader *r, struct rw_client_err *err)
+{
+    uint64_t unreadable = 0;
+    int rc = r->end < r->high_watermark ? rw_log_trailing_bytes(r->log, &unreadable) : RW_OK;
+    if (unreadable)
+        rc = RW_E_CORRUPT;
+    return rc ? rw_client_fail(err, rc, "cannot read offset %" PRId64 ": %s", r->end,
+                               rw_code_text(rc))
+              : RW_OK;
 }
 
 void rw_replica_close(struct rw_replica_reader *r)

@@ -19,6 +19,7 @@ struct rw_replica_reader {
     struct rw_fetcher *fetcher;
     struct rw_fetch_partition *fetched;
     struct rw_log *log;
+    int64_t high_watermark; /* as stored in the data directory */
     struct rw_arena arena;
     struct rw_fetch_cursor batches;
 };
@@ -30,6 +31,9 @@ RW_MUST int rw_replica_open_remote(struct rw_replica_reader *r, struct rw_cluste
 /* home: as for rw_log_beside_read(). */
 RW_MUST int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_home *home,
                                    const char *dir, struct rw_client_err *err);
+/* RW_E_CORRUPT: the log of a directory ends before its high watermark, at unreadable bytes. Above
+ * the recovery point, an open takes those for a torn write. */
+RW_MUST int rw_replica_check_end(const struct rw_replica_reader *r, struct rw_client_err *err);
 void rw_replica_close(struct rw_replica_reader *r);
 
 /* 1, or 0 at the end. RW_E_CORRUPT: it is damaged there. RW_E_RANGE: retention came first. */
