@@ -125,7 +125,7 @@ static int walk(struct rw_scan *scan, const struct rw_segment *s, int64_t offset
     while (rc == 1) {
         if (rw_batch_last_offset(&scan->batch) < offset)
             rc = checks_gaps ? step_over_checked(scan, offset) : step_over(scan, offset);
-        else if (!(scan->contiguous || checks_gaps) || scan->batch.base_offset >= offset)
+        else if (scan->batch.base_offset >= offset)
             break;
         else if ((rc = look_behind(scan, offset)) == 0)
             return 1;

@@ -433,6 +433,22 @@ static void a_repair_leaves_no_stray_bytes(void **state)
     }
 }
 
+static void a_corrupt_last_offset_hides_no_batch_of_a_log_with_gaps(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_log_range range;
+    fill(&r, RECORDS);
+    copy_batch(&r, 100, 9); /* a gap, as in a compacted log */
+    flip(&r, 0, LAST_OFFSET_DELTA_AT + 3, 1); /* it claims the offsets of the second batch */
+    for (int64_t offset = r.stride; offset < r.stride + RECORDS; offset++) {
+        assert_int_equal(rw_log_read(r.t.log, offset, INT64_MAX, 1, true, &range), RW_OK);
+        assert_int_equal(range.first_offset, r.stride);
+        rw_log_range_release(&range);
+    }
+    log_test_deinit(&r.t);
+}
+
 static void a_truncation_leaves_no_stray_bytes(void **state)
 {
     (void)state;
@@ -792,6 +808,7 @@ int main(void)
         cmocka_unit_test(a_truncation_removes_an_unreadable_tail_above_it),
         cmocka_unit_test(a_truncation_makes_no_wrong_offset_plausible),
         cmocka_unit_test(a_repair_leaves_no_stray_bytes),
+        cmocka_unit_test(a_corrupt_last_offset_hides_no_batch_of_a_log_with_gaps),
         cmocka_unit_test(a_truncation_leaves_no_stray_bytes),
         cmocka_unit_test(a_gap_that_was_cut_off_excuses_no_later_loss),
         cmocka_unit_test(an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do),
