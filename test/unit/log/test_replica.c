@@ -439,7 +439,7 @@ static void a_corrupt_last_offset_hides_no_batch_of_a_log_with_gaps(void **state
     struct replica r;
     struct rw_log_range range;
     fill(&r, RECORDS);
-    copy_batch(&r, 100, 9); /* a gap, as in a compacted log */
+    copy_batch(&r, 100, 9);                   /* a gap, as in a compacted log */
     flip(&r, 0, LAST_OFFSET_DELTA_AT + 3, 1); /* it claims the offsets of the second batch */
     for (int64_t offset = r.stride; offset < r.stride + RECORDS; offset++) {
         assert_int_equal(rw_log_read(r.t.log, offset, INT64_MAX, 1, true, &range), RW_OK);
