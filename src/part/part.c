@@ -280,6 +280,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         break;
     case RW_PART_HOLE_FOUND:
         p->has_hole = true;
+        p->has_lost |= e->has_lost;
         break;
     case RW_PART_FAILED:
         p->offline = true;

@@ -143,6 +143,22 @@ def _():
         is_whole_everywhere(c, damage.__name__, written[damage])
 
 
+@scenario("a leader that finds unconfirmed epochs in its idle log stops serving it")
+def _():
+    c = Cluster(rollway_log_idle_ms=200, rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2, 3)], rollway_search="off")
+    c[3].stop()
+    written = numbered("value", 3)
+    for value in written:
+        c.write("t", [value])
+    until(lambda: not any("/t-0/" in path for path in c[1].open_files()), "the log stays open")
+    change_an_epoch_and_remove_its_file(c[1], "t")
+    start(c, c[3])
+    is_whole_everywhere(c, "t", written)
+    assert "cause=log_short" in c[1].log(), "node 1 went on serving"
+    same(bytes(4), log_bytes(c[3], "t")[12:16], "the leader epoch of the first batch")
+
+
 @scenario("a folder that is set aside is missed, also when the checkpoints are older than its log")
 def _():
     c = Cluster(rollway_recovery_wait_ms=3600000)

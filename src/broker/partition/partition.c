@@ -393,8 +393,11 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     rw_partition_step(p, found);
     rw_partition_cold_review(p);
     rw_shared_start_review(p);
+    /* A log that was closed may turn out suspect only now. Its leader must stop serving at once. */
+    const bool has_lost = kind == RW_PART_APPENDED && rw_log_is_suspect(p->log);
     if (p->found.has_replicas && rw_log_must_be_copied(p->log))
-        rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
+        rw_partition_step(p,
+                          (struct rw_part_event){.kind = RW_PART_HOLE_FOUND, .has_lost = has_lost});
     note_new_replicas(p);
     if (kind != RW_PART_APPENDED)
         return;
