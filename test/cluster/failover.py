@@ -338,9 +338,11 @@ def _():
     producer.terminate()
     until(lambda: producer.poll() is not None, "the producer does not get all acknowledgements")
     events = [json.loads(line) for line in text_of("java.out").splitlines() if line[:1] == "{"]
-    failed = [e["message"] for e in events if e["name"] == "producer_send_error"]
-    same([], [text for text in failed if "after producer has been closed" not in text], "errors")
     acked = [e for e in events if e["name"] == "producer_send_success"]
+    # On SIGTERM the tool closes its producer from another thread, which can fail its last send.
+    # The client words that in several ways, depending on how far the send had got.
+    failed = [(int(e["value"]), e["message"]) for e in events if e["name"] == "producer_send_error"]
+    same([], [(n, text) for n, text in failed if n != len(acked) or "closed" not in text], "errors")
     same(
         sorted((e["partition"], e["offset"], e["value"]) for e in acked),
         [(i, r.offset, r.value) for i in range(3) for r in c.read("java", i)],
