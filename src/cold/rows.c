@@ -135,6 +135,12 @@ static struct rw_cold_rows *null_if_empty(struct rw_cold_rows *rows)
     return NULL;
 }
 
+int64_t rw_cold_rows_stamp(const struct rw_cold_rows *rows)
+{
+    const struct rw_cold_row *last = rows ? &rows->at[rows->n - 1] : NULL;
+    return last && !last->is_foreign ? rw_cold_stamp(&last->object.name) : 0;
+}
+
 bool rw_cold_row_is_void(const struct rw_cold_row *row, int64_t floor)
 {
     return row->is_foreign ? floor > 0 : rw_cold_stamp(&row->object.name) < floor;

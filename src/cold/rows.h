@@ -64,6 +64,8 @@ static inline size_t rw_cold_rows_count(const struct rw_cold_rows *rows)
 {
     return rows ? rows->n : 0;
 }
+/* Of the last row; 0: there is none, or it is foreign. */
+int64_t rw_cold_rows_stamp(const struct rw_cold_rows *rows);
 /* Behind the last row; -1: there is none. */
 static inline int64_t rw_cold_rows_end(const struct rw_cold_rows *rows)
 {

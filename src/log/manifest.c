@@ -12,6 +12,10 @@ enum { AT_RANGES = AT_NUMBERS + 8 * NUMBERS, AT_DELETED_BELOW = RW_MANIFEST_SLOT
 enum { AT_SEALED_BELOW = AT_DELETED_BELOW - 8, AT_DROPPED_BELOW = AT_SEALED_BELOW - 8 };
 enum { AT_EMPTIED_EPOCH = AT_DROPPED_BELOW - 8, AT_EMPTIED_AT = AT_EMPTIED_EPOCH - 8 };
 enum { AT_OUTDATED_EPOCHS_CRC = AT_EMPTIED_AT - 8 };
+enum {
+    AT_OFFLOADED_BELOW = AT_OUTDATED_EPOCHS_CRC - 16,
+    AT_OFFLOADED_STAMP = AT_OFFLOADED_BELOW + 8
+};
 
 void rw_manifest_init(struct rw_manifest *m)
 {
@@ -61,6 +65,8 @@ void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t 
     rw_store_be64(ret_slot + AT_EMPTIED_AT, (uint64_t)m->emptied_at);
     rw_store_be64(ret_slot + AT_EMPTIED_EPOCH, (uint64_t)m->emptied_epoch);
     rw_store_be64(ret_slot + AT_OUTDATED_EPOCHS_CRC, (uint64_t)m->outdated_epochs_crc);
+    rw_store_be64(ret_slot + AT_OFFLOADED_BELOW, (uint64_t)m->offloaded.below);
+    rw_store_be64(ret_slot + AT_OFFLOADED_STAMP, (uint64_t)m->offloaded.stamp);
     rw_store_be32(ret_slot, checksum(ret_slot));
 }
 
@@ -90,6 +96,8 @@ static void decode_slot(const uint8_t *slot, struct rw_manifest *m)
     m->emptied_at = (int64_t)rw_load_be64(slot + AT_EMPTIED_AT);
     m->emptied_epoch = (int64_t)rw_load_be64(slot + AT_EMPTIED_EPOCH);
     m->outdated_epochs_crc = (int64_t)rw_load_be64(slot + AT_OUTDATED_EPOCHS_CRC);
+    m->offloaded.below = (int64_t)rw_load_be64(slot + AT_OFFLOADED_BELOW);
+    m->offloaded.stamp = (int64_t)rw_load_be64(slot + AT_OFFLOADED_STAMP);
     const uint8_t *damage = decode_ranges(slot + AT_RANGES, slot[AT_COUNTS], &m->gaps);
     (void)decode_ranges(damage, slot[AT_COUNTS + 1], &m->damage);
 }

@@ -14,6 +14,12 @@ enum { RW_MANIFEST_SLOT_BYTES = 4096, RW_MANIFEST_BYTES = 2 * RW_MANIFEST_SLOT_B
 
 #define RW_NO_EPOCHS_CRC (-1)
 
+/* The segments below an offset were left to objects in a bucket. All zero: none is known. */
+struct rw_offloaded {
+    int64_t below;
+    int64_t stamp; /* of the newest object at that time; see cold/rows.h */
+};
+
 struct rw_manifest {
     /* From here on no segment is missing, and each ends where the next begins, but for `gaps`.
      * INT64_MAX: nothing is known. */
@@ -22,6 +28,7 @@ struct rw_manifest {
      * its name on the disk. So no crash has torn them. INT64_MAX: nothing is known. */
     int64_t sealed_below;
     int64_t deleted_below; /* by retention or an order, and not left to a bucket */
+    struct rw_offloaded offloaded;
     /* Where deletion or truncation last emptied the log (0: never), and the epoch of the record
      * before that (-1: unknown). */
     int64_t emptied_at, emptied_epoch;

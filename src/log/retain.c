@@ -480,7 +480,7 @@ static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t 
 
 /* The records still count, and so do their producers. Until the segments have lost their names, a
  * crash brings them back and may take the new snapshot: the old ones go with the next drop. */
-static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int *deleted)
+static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stamp, int *deleted)
 {
     int rc = keep_one_behind(log, n);
     while (!rc && n > 0 && !rw_log_keep_producers(log, n, now_ms))
@@ -490,7 +490,16 @@ static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int *deleted
     if (rc || n == 0)
         return rc;
     *deleted += (int)n;
+    rw_log_lock(log);
+    log->manifest.offloaded = (struct rw_offloaded){log->segments[0]->base, stamp};
+    log->manifest_file.is_dirty = true;
+    rw_log_unlock(log);
     return rw_log_drop_snapshots(log, first_named(log)->base, INT64_MAX);
+}
+
+struct rw_offloaded rw_log_offloaded(const struct rw_log *log)
+{
+    return log->manifest.offloaded;
 }
 
 int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop, int *deleted)
@@ -507,7 +516,7 @@ int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *dr
             break;
     }
     const bool rolls = drop->rolls && is_due && n + 1 == log->segments_n;
-    const int rc = drop_first(log, n, now_ms, deleted);
+    const int rc = drop_first(log, n, now_ms, drop->stamp, deleted);
     return !rc && rolls ? rw_log_roll(log) : rc;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "log/log.h"
+#include "log/manifest.h"
 
 struct rw_producers;
 
@@ -27,6 +28,7 @@ void rw_log_backlog(struct rw_log *log, int64_t from, int64_t below, struct rw_l
 
 struct rw_log_drop {
     int64_t below;                 /* the bucket has all that lies below */
+    int64_t stamp;                 /* for rw_log_offloaded() */
     int64_t age_max_ms, bytes_max; /* local.retention.*; -1: no limit */
     bool rolls;                    /* an active segment that only waits for the bucket is sealed */
 };
@@ -35,6 +37,10 @@ struct rw_log_drop {
  * known. Adds to *deleted. (retain.c) */
 RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop,
                         int *deleted);
+
+/* [W] What the last rw_log_drop() left to the bucket. That is durable before the files go, and
+ * needs no free space. */
+struct rw_offloaded rw_log_offloaded(const struct rw_log *log);
 
 /* [W] The segments below were deleted, not dropped. That is durable before their files go. */
 int64_t rw_log_deleted_below(const struct rw_log *log);

@@ -153,6 +153,7 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
     rw_epochs_clear(&log->epochs);
     log->manifest.first = offset;
     log->manifest.deleted_below = 0;
+    log->manifest.offloaded = (struct rw_offloaded){0};
     log->manifest.replay_from = INT64_MAX;
     log->manifest.gaps.n = log->manifest.damage.n = 0;
     log->manifest.must_be_copied = log->is_suspect = false;

@@ -131,8 +131,7 @@ def _():
     same(["b", "c"], values(c.equal_replicas("t")[0]))
 
 
-@scenario("a leader that was away while tiering was switched off and on misses no objects")
-def _():
+def misses_that_tiering_goes_off_and_on(loses_rows):
     bucket = Bucket()
     c = cluster_with(bucket, metadata_log_max_record_bytes_between_snapshots=1000)
     c.create("t", [(1, 2)], min_insync_replicas=1, **TIERED)
@@ -140,6 +139,9 @@ def _():
     local_start = int(os.path.basename(c[1].segments("t")[0])[:20])
     c[2].stop()
     c[1].stop()
+    if loses_rows:  # as on a disk that had no space for them
+        for path in glob.glob(c[1].data + "/t-0/rollway-cold-rows*"):
+            os.remove(path)
     c[2].start()
     c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
     until(lambda: not bucket.records(), "the objects stay")
@@ -155,6 +157,16 @@ def _():
     c.settled("t")
     same(local_start, c.start_of("t"))
     same(made[local_start:], values(c.read("t")))
+
+
+@scenario("a leader that was away while tiering was switched off and on misses no objects")
+def _():
+    misses_that_tiering_goes_off_and_on(loses_rows=False)
+
+
+@scenario("the same leader misses no objects if it could not store its rows", long=True)
+def _():
+    misses_that_tiering_goes_off_and_on(loses_rows=True)
 
 
 @scenario("all replicas of a restored topic begin behind the objects of its source")

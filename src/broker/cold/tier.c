@@ -89,10 +89,9 @@ struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
 /* Never below what the rows have: the metadata may have been restored from a backup. */
 int64_t rw_tier_stamp(const struct rw_partition *p)
 {
-    const struct rw_cold_row *last = p->rows ? &p->rows->at[p->rows->n - 1] : NULL;
     const int64_t claimed = p->cold.tier ? p->cold.tier->least_stamp : 0;
     return rw_max(rw_max(rw_max(p->shard->view->offset, p->cold.floor), claimed),
-                  last && !last->is_foreign ? rw_cold_stamp(&last->object.name) : 0);
+                  rw_cold_rows_stamp(p->rows));
 }
 
 int64_t rw_tier_vouches_below(const struct rw_partition *p)

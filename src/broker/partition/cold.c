@@ -145,14 +145,15 @@ static void review_sources(struct rw_partition *p)
             p->cold.has_no_sources = start == RW_COLD_NO_SOURCE;
 }
 
+/* The file of rows is outdated if the disk was full, but the log's manifest is not. */
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
 {
-    int64_t void_end = 0;
+    int64_t void_end = p->cold.offloaded.stamp < floor ? p->cold.offloaded.below : 0;
     if (floor == p->cold.floor)
         return;
     for (size_t i = 0; i < rw_cold_rows_count(p->rows); i++)
         if (rw_cold_row_is_void(&p->rows->at[i], floor))
-            void_end = p->rows->at[i].to;
+            void_end = rw_max(void_end, p->rows->at[i].to);
     p->cold.floor = floor;
     p->cold.is_kept = p->cold.is_unsaved = true;
     p->cold.edition++;
@@ -292,6 +293,7 @@ static int64_t take_recovery(struct rw_partition *p, int64_t local_start)
     c->work.rows = NULL;
     c->floor = c->work.floor;
     c->off_seen = c->work.off_seen;
+    c->offloaded = rw_log_offloaded(p->log);
     c->is_kept = has_file;
     keep_rows(p, 0, rw_log_end(p->log));
     return rw_min(rw_max(c->work.start, rw_log_deleted_below(p->log)), local_start);
@@ -340,6 +342,7 @@ static int64_t take_cut(struct rw_partition *p, int64_t local_start)
         replace_rows(p, seed ? rw_cold_rows_ref(seed->rows) : NULL);
         start = seed ? seed->start : local_start;
         c->floor = seed ? seed->floor : c->floor;
+        c->offloaded = (struct rw_offloaded){0};
     }
     c->is_unsaved |= c->work.removes_file;
     c->copied_below = 0;

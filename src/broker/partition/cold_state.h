@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include "log/manifest.h"
 
 struct rw_cold_rows;
 struct rw_cold_seed;
@@ -10,13 +11,14 @@ struct rw_tier;
 
 /* Its shard's. All zero: it has nothing to do with a bucket. */
 struct rw_partition_cold {
-    struct rw_tier *tier;    /* broker/cold/ */
-    int64_t floor, off_seen; /* as in struct rw_cold_file */
-    int64_t copied_below;    /* segments below it may go: the bucket is known to have them */
-    int64_t taken_over_ms;   /* rollway.cold.taken.over.ms */
-    int64_t restored_end;    /* its entry of rollway.cold.restored.ends */
-    int32_t restored_epoch;  /* or what that setting has for all partitions */
-    uint32_t edition;        /* grows when rows change other than at their end */
+    struct rw_tier *tier;          /* broker/cold/ */
+    int64_t floor, off_seen;       /* as in struct rw_cold_file */
+    struct rw_offloaded offloaded; /* rw_log_offloaded() when the log was recovered */
+    int64_t copied_below;          /* segments below it may go: the bucket is known to have them */
+    int64_t taken_over_ms;         /* rollway.cold.taken.over.ms */
+    int64_t restored_end;          /* its entry of rollway.cold.restored.ends */
+    int32_t restored_epoch;        /* or what that setting has for all partitions */
+    uint32_t edition;              /* grows when rows change other than at their end */
     /* What a follower has told its leader. Tiering may be enabled later in the same epoch. */
     int32_t seedable_from; /* in the leader epoch before it, an empty log takes no seed */
     int64_t fetch_offset;  /* of the last fetch with a log that was not empty */

@@ -144,6 +144,7 @@ static struct rw_log_drop local_limits(const struct rw_partition *p)
     const struct rw_disk_pressure *disk = &p->shard->partitions->disk;
     return (struct rw_log_drop){
         .below = rw_min(p->cold.copied_below, rw_part_last_stable(&p->part)),
+        .stamp = rw_cold_rows_stamp(p->rows),
         .age_max_ms = p->config.tier.local_ms,
         .bytes_max = rw_partition_is_short_of_room(p) ? 1 : p->config.tier.local_bytes,
         .rolls = p->part.role == RW_PART_LEADER && p->shard->broker->bucket && !disk->refuse};
