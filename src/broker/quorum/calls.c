@@ -360,7 +360,7 @@ static void warn_of_silence(struct rw_quorum *q, const struct rw_quorum_call *c,
     const int64_t now_us = rw_shard_now_us(q->shard);
     if (q->raft.leader >= 0 || !q->warned_us)
         q->warned_us = now_us;
-    if (c->has_reply || now_us - q->warned_us < WARN_EVERY_US)
+    if ((!error && !c->call.base.code) || now_us - q->warned_us < WARN_EVERY_US)
         return;
     q->warned_us = now_us;
     rw_diag(q->broker->env->diag, RW_WARN, "quorum",
