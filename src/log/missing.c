@@ -129,8 +129,21 @@ int rw_log_check_orphaned_indexes(const struct rw_log_listing *listing)
     return rc;
 }
 
-void rw_log_look_for_missing_segments(struct rw_log *log)
+/* A truncation may have left the gap, so it is not treated as damage, which would stop consumers.
+ */
+static int report_unconfirmed_gap(struct rw_log *log, struct rw_range gap)
 {
+    rw_diag(log->env->diag, RW_WARN, "log",
+            "without a manifest, it is unknown whether these offsets were compacted or lost",
+            rw_kv_str("dir", log->dir), rw_kv_int("from", gap.from), rw_kv_int("below", gap.below));
+    return log->is_replica && !log->is_suspect
+               ? rw_log_mark_suspect(log, gap.from, "this replica may lack records")
+               : RW_OK;
+}
+
+int rw_log_look_for_missing_segments(struct rw_log *log, bool must_confirm_gaps)
+{
+    int rc = RW_OK;
     struct rw_manifest *m = &log->manifest;
     const int64_t start = atomic_load(&log->start), first = log->segments[0]->base;
     if (rw_max(m->first, start) < first)
@@ -142,9 +155,12 @@ void rw_log_look_for_missing_segments(struct rw_log *log)
                 report_unconfirmed_offset(log, log->segments[i]);
             rw_log_report_missing(log, between);
         } else {
+            if (!rc && must_confirm_gaps && between.below > rw_max(between.from, start))
+                rc = report_unconfirmed_gap(log, between);
             log->manifest_file.is_dirty |= rw_ranges_add(&m->gaps, between);
         }
     }
     log->manifest_file.is_dirty |= rw_ranges_remove(&m->gaps, (struct rw_range){0, first});
     rw_log_note_number(log, &m->first, first);
+    return rc;
 }

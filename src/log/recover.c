@@ -518,9 +518,10 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
     if (!rc && !log->read_only)
         rc = drop_incomplete_snapshots(log);
     if (!rc && log->manifest_file.is_kept && !log->read_only) {
-        rw_log_look_for_missing_segments(log);
+        rc = rw_log_look_for_missing_segments(log, r->verdict.must_confirm_gaps);
         limit_sealed_segments(log);
-        rc = rw_log_check_orphaned_indexes(&r->dir);
+        if (!rc)
+            rc = rw_log_check_orphaned_indexes(&r->dir);
     }
     bool empty = !rc && log->segments_n == 1 && rw_log_active(log)->size == 0;
     if (empty && !log->read_only && !log->contiguous && !log->config.cleanup_compact && !cleaned)

@@ -206,8 +206,9 @@ RW_MUST int rw_log_list_gap(struct rw_log *log, struct rw_range gap);
 void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
 /* For the offsets behind a segment's last batch and before the next segment: are they lost? */
 bool rw_log_lacks(struct rw_log *log, struct rw_range between);
-/* While opening: notes what is missing as damage, and the gaps that nothing forbids as gaps. */
-void rw_log_look_for_missing_segments(struct rw_log *log);
+/* While opening: notes what is missing as damage, and the gaps that nothing forbids as gaps.
+ * must_confirm_gaps: as in verdict.h. */
+RW_MUST int rw_log_look_for_missing_segments(struct rw_log *log, bool must_confirm_gaps);
 /* While opening: logs these offsets as missing, and records them as corrupt. */
 void rw_log_report_missing(struct rw_log *log, struct rw_range range);
 

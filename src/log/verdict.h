@@ -70,6 +70,7 @@ struct rw_recovery_verdict {
     bool must_confirm_end;    /* nothing is left to tell a final gap from a corrupt base offset */
     bool must_bound_end;      /* the lost segment at sealed_below limits the offsets before it */
     bool must_have_all_segments;
+    bool must_confirm_gaps; /* nothing is left to tell a gap between segments from lost records */
     bool journal_has_unsealed; /* it has all acknowledged records of segments after sealed_below */
     bool is_start_unknown;
     bool is_manifest_lost; /* of a broker's log; the operator is told */

@@ -47,6 +47,11 @@ def remove_a_compacted_segment(node, topic):
         os.remove(path)
 
 
+def remove_a_compacted_segment_and_the_manifest(node, topic):
+    remove_a_compacted_segment(node, topic)
+    os.remove(f"{node.data}/{topic}-0/.rollway-manifest")
+
+
 def change_an_epoch(node, topic):
     with open(node.segments(topic)[-1], "r+b") as f:
         f.seek(15)
@@ -128,7 +133,7 @@ def is_whole_everywhere(c, topic, written):
 def _():
     c = Cluster()
     damages = DAMAGES + [cut_a_compacted_middle, remove_a_compacted_segment, change_the_topic_id]
-    damages += [change_an_epoch_and_remove_its_file]
+    damages += [change_an_epoch_and_remove_its_file, remove_a_compacted_segment_and_the_manifest]
     written = {d: write_segments(c, d.__name__) for d in damages}
     stop_in_turn(c)
     for damage in damages:

@@ -86,6 +86,8 @@ static void check_replica(const struct rw_log_evidence *e, const struct rw_recov
                                                                    : e->first_epoch_start == BASE);
     if (e->has_own_files && e->manifest->kafka_cleaned < 0)
         assert_int_equal(v->first >= BASE || e->start == BASE, is_proven_deleted);
+    if (e->is_served && e->manifest->kafka_cleaned < 0)
+        assert_int_equal(v->must_confirm_gaps, e->manifest_state != RW_FILE_READABLE);
     if (e->manifest_state == RW_FILE_READABLE)
         return;
     assert_int_equal(v->sealed_below, INT64_MAX); /* no gap is taken for a torn end */
