@@ -162,7 +162,8 @@ static const char *why_object_stays(const struct rw_sim_object *o, const struct 
 
 /* A follower gets rows only from its leader, which has none for its active segment, and an idle
  * leader does not roll. Nobody waits meanwhile: the leader serves those offsets, and the follower
- * would list the bucket if it were elected. */
+ * would list the bucket if it were elected. Records that the operator has deleted from the bucket
+ * by disabling tiering need not be found there. */
 static bool awaits_leaders_roll(int node, const struct rw_partition *p)
 {
     const struct rw_sim_history *h = rw_sim_history_known(p->topic_id, p->index);
@@ -173,7 +174,8 @@ static bool awaits_leaders_roll(int node, const struct rw_partition *p)
     if (!known || known->hole_below < p->part.local_start || leader->part.local_start > from ||
         rw_cold_rows_end(leader->rows) > from)
         return false;
-    for (int64_t at = from; at < p->part.local_start; at++)
+    const int64_t void_below = p->config.tier.is_enabled ? rw_partition_void_below(p) : INT64_MAX;
+    for (int64_t at = rw_max(from, void_below); at < p->part.local_start; at++)
         if (!is_in_bucket(h, at, &(struct rw_cold_name){0}))
             return false;
     return true;

@@ -478,6 +478,17 @@ static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t 
     return drop->age_max_ms >= 0 && now_ms - rw_log_newest_ms(log, s) > drop->age_max_ms;
 }
 
+static void raise_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
+{
+    rw_log_lock(log);
+    const struct rw_offloaded old = log->manifest.offloaded;
+    if (offloaded.below == old.below ? offloaded.stamp > old.stamp : offloaded.below > old.below) {
+        log->manifest.offloaded = offloaded;
+        log->manifest_file.is_dirty = true;
+    }
+    rw_log_unlock(log);
+}
+
 /* The records still count, and so do their producers. Until the segments have lost their names, a
  * crash brings them back and may take the new snapshot: the old ones go with the next drop. */
 static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stamp, int *deleted)
@@ -490,16 +501,19 @@ static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stam
     if (rc || n == 0)
         return rc;
     *deleted += (int)n;
-    rw_log_lock(log);
-    log->manifest.offloaded = (struct rw_offloaded){log->segments[0]->base, stamp};
-    log->manifest_file.is_dirty = true;
-    rw_log_unlock(log);
+    raise_offloaded(log, (struct rw_offloaded){log->segments[0]->base, stamp});
     return rw_log_drop_snapshots(log, first_named(log)->base, INT64_MAX);
 }
 
 struct rw_offloaded rw_log_offloaded(const struct rw_log *log)
 {
     return log->manifest.offloaded;
+}
+
+int rw_log_store_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
+{
+    raise_offloaded(log, offloaded);
+    return offloaded.below > 0 ? rw_log_store_damage(log) : RW_OK;
 }
 
 int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop, int *deleted)

@@ -41,6 +41,8 @@ RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_
 /* [W] What the last rw_log_drop() left to the bucket. That is durable before the files go, and
  * needs no free space. */
 struct rw_offloaded rw_log_offloaded(const struct rw_log *log);
+/* [R] Durably raises it. */
+RW_MUST int rw_log_store_offloaded(struct rw_log *log, struct rw_offloaded offloaded);
 
 /* [W] The segments below were deleted, not dropped. That is durable before their files go. */
 int64_t rw_log_deleted_below(const struct rw_log *log);

@@ -144,7 +144,8 @@ def misses_that_tiering_goes_off_and_on(loses_rows):
             os.remove(path)
     c[2].start()
     c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
-    until(lambda: not bucket.records(), "the objects stay")
+    for key in bucket.records():  # as another replica does once it has no records in the bucket
+        bucket.objects.pop(key, None)
     c.configure("t", remote_storage_enable="true")
     step("it learns of both changes only by a snapshot of the metadata")
     files, numbers = c.controller.data + "/__cluster_metadata-0/*.checkpoint", count(1 << 40)
@@ -155,7 +156,7 @@ def misses_that_tiering_goes_off_and_on(loses_rows):
     shutil.rmtree(c[1].data + "/__cluster_metadata-0", ignore_errors=True)
     c[1].start()
     c.settled("t")
-    same(local_start, c.start_of("t"))
+    until(lambda: c.start_of("t") == local_start, "the log does not start at its first segment")
     same(made[local_start:], values(c.read("t")))
 
 
@@ -167,6 +168,50 @@ def _():
 @scenario("the same leader misses no objects if it could not store its rows", long=True)
 def _():
     misses_that_tiering_goes_off_and_on(loses_rows=True)
+
+
+def with_a_replica_that_began_behind_the_bucket(bucket):
+    """Node 1 leads and has all records on its disk. Node 2 has only the last segment."""
+    c = cluster_with(bucket)
+    c.create("t", [(1,)], min_insync_replicas=1, **{**TIERED, "local_retention_bytes": -2})
+    made = fill(c, [])
+    until(lambda: c[1].metric("rollway_cold_objects") > 0, "nothing is uploaded")
+    c.reassign("t", {0: [1, 2]})
+    until(lambda: len(c.partitions("t")[0].isr) == 2, "it does not get in sync")
+    local_start = int(os.path.basename(c[2].segments("t")[0])[:20])
+    assert local_start > 0
+    return c, made, local_start
+
+
+@scenario("a follower does not delete what its leader has uploaded again after tiering was off")
+def _():
+    bucket = Bucket()
+    c, made, local_start = with_a_replica_that_began_behind_the_bucket(bucket)
+    c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+    until(lambda: not bucket.records(), "the objects stay")
+    c.configure("t", remote_storage_enable="true")
+    ends = r"/\d{20}-(\d{20})-[^.]+$"
+    until(
+        lambda: any(int(end) >= local_start for key in bucket.records()
+                    for end in re.findall(ends, key)),
+        "the records are not uploaded again",
+    )
+    c.lead("t", {0: 2})
+    same(made, values(c.read("t")))
+    is_healthy(c)
+
+
+@scenario("while tiering is off, a new leader's log starts at its first segment", long=True)
+def _():
+    bucket = Bucket()
+    c, made, local_start = with_a_replica_that_began_behind_the_bucket(bucket)
+    c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+    until(lambda: not bucket.records(), "the objects stay")
+    same(made, values(c.read("t")))
+    is_healthy(c)
+    with bucket.spoiled("away"):
+        c.lead("t", {0: 2})
+        same(made[local_start:], values(c.read("t")))
 
 
 @scenario("all replicas of a restored topic begin behind the objects of its source")

@@ -20,6 +20,7 @@ struct saving {
     struct rw_partition *held;
     struct rw_cold_file file;
     int64_t shared_start;
+    struct rw_offloaded offloaded;
     size_t first_new; /* of its rows; 0: the whole file is written */
     uint64_t file_bytes, more_bytes;
     uint32_t file_crc, edition;
@@ -50,6 +51,7 @@ static void submit(struct rw_tier *t, void (*work)(struct rw_job *), void (*done
                          .tier = t,
                          .held = p,
                          .shared_start = rw_shared_start(p),
+                         .offloaded = p->cold.offloaded,
                          .first_new = first_new_row(t),
                          .file_bytes = t->saved.file_bytes,
                          .more_bytes = t->saved.more_bytes,
@@ -127,7 +129,10 @@ static void save_work(struct rw_job *job)
 {
     struct saving *s = RW_CONTAINER(job, struct saving, job);
     struct rw_buf bytes = {0};
-    s->code = s->first_new > 0 ? append_new_rows(s, &bytes) : write_whole(s, &bytes);
+    /* The new file no longer has the void rows that explain a follower's hole. */
+    s->code = rw_log_store_offloaded(s->held->log, s->offloaded);
+    if (!s->code)
+        s->code = s->first_new > 0 ? append_new_rows(s, &bytes) : write_whole(s, &bytes);
     /* Otherwise deleted objects would look missing if the rows file is lost. */
     const int rc = rw_log_store_deleted_below(s->held->log, s->shared_start);
     s->code = s->code ? s->code : rc;

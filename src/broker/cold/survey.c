@@ -290,6 +290,19 @@ static int64_t proven_start(const struct rw_cold_survey *v)
     return v->listing.is_doubtful ? 0 : rw_min(v->findings.first_present, deleted_below);
 }
 
+/* The end of the last gap that disabling tiering has left. An earlier leader may have uploaded
+ * some of the records again, but the log cannot go on across a gap. */
+static int64_t end_of_void_gaps(const struct rw_cold_survey *v)
+{
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    const int64_t void_below = rw_partition_void_below(v->tier->partition);
+    int64_t from, to, end = s.start;
+    while (end < void_below && !v->listing.is_doubtful &&
+           rw_cold_next_gap(&v->listing, &s, end, &from, &to) && from < void_below)
+        end = rw_min(to, void_below);
+    return end;
+}
+
 /* Moves those of the found rows to the front whose headers have come, and returns how many. */
 static size_t keep_described(struct rw_cold_survey *v)
 {
@@ -398,12 +411,13 @@ static void headers_came(struct rw_folder *f)
         begin_behind_objects(v);
         return;
     }
-    if (proven_start(v) > p->part.start) {
+    const int64_t start = rw_max(proven_start(v), is_filled ? end_of_void_gaps(v) : 0);
+    if (start > p->part.start) {
         rw_diag(p->shard->env->diag, RW_WARN, "cold",
-                "the log starts later than this replica knew: the bucket notes a deletion",
+                "the log starts later than this replica knew: the first objects were deleted",
                 rw_kv_str("dir", p->dir), rw_kv_int("old_start", p->part.start),
-                rw_kv_int("start", proven_start(v)));
-        rw_partition_trim_cold(p, proven_start(v));
+                rw_kv_int("start", start));
+        rw_partition_trim_cold(p, start);
     }
     const struct rw_cold_surveyor s = surveyor_of(v);
     const bool is_whole =
@@ -424,7 +438,8 @@ static bool is_wrong_place(const struct rw_cold_survey *v)
     const struct rw_cold_surveyor s = surveyor_of(v);
     int64_t from, to;
     return v->listing.n == 0 && rw_cold_next_gap(&v->listing, &s, s.start, &from, &to) &&
-           from == s.start && to == s.local_start;
+           from == s.start && to == s.local_start &&
+           rw_partition_void_below(v->tier->partition) < to;
 }
 
 static void judge_ownership(struct rw_cold_survey *v)

@@ -34,6 +34,8 @@ int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_row *rows
         return rc;
     p->cold.edition += known < n && rows[known].from < rw_cold_rows_end(p->rows);
     replace_rows(p, merged);
+    if (rw_partition_void_below(p) > 0 && !rw_partition_lacks_rows(p))
+        p->cold.offloaded.stamp = rw_max(rw_cold_rows_stamp(merged), p->cold.floor);
     return RW_OK;
 }
 
@@ -145,21 +147,31 @@ static void review_sources(struct rw_partition *p)
             p->cold.has_no_sources = start == RW_COLD_NO_SOURCE;
 }
 
-/* The file of rows is outdated if the disk was full, but the log's manifest is not. */
+/* Only a leader moves the log start for void objects. It may still have their records on its disk,
+ * and upload them again. A follower that had moved its own start would delete those once it leads,
+ * so it keeps a hole. */
+static bool may_trim_void(const struct rw_partition *p)
+{
+    return p->part.role == RW_PART_LEADER || !p->shard->broker->bucket;
+}
+
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
 {
-    int64_t void_end = p->cold.offloaded.stamp < floor ? p->cold.offloaded.below : 0;
+    int64_t void_end = 0;
     if (floor == p->cold.floor)
         return;
     for (size_t i = 0; i < rw_cold_rows_count(p->rows); i++)
         if (rw_cold_row_is_void(&p->rows->at[i], floor))
-            void_end = rw_max(void_end, p->rows->at[i].to);
+            void_end = rw_min(p->rows->at[i].to, p->part.local_start);
+    if (void_end > p->cold.offloaded.below)
+        p->cold.offloaded = (struct rw_offloaded){void_end, p->cold.floor};
     p->cold.floor = floor;
     p->cold.is_kept = p->cold.is_unsaved = true;
     p->cold.edition++;
     p->cold.copied_below = 0;
     keep_rows(p, p->part.start, INT64_MAX);
-    rw_partition_trim_cold(p, rw_min(void_end, p->part.local_start));
+    if (may_trim_void(p))
+        rw_partition_trim_cold(p, void_end);
 }
 
 static void switch_off(struct rw_partition *p, int64_t at)
@@ -194,7 +206,17 @@ void rw_partition_cold_review(struct rw_partition *p)
         switch_off(p, t->untiered_at + 1);
     if (is_off && (!t->untiered_at || (p->rows && rw_meta_level(&view->meta) < RW_LEVEL_COLD)))
         switch_off(p, view->offset);
-    if ((t->untiered_at || is_off) && !c->is_enabled && !p->rows)
+    rw_partition_trim_untiered(p);
+}
+
+void rw_partition_trim_untiered(struct rw_partition *p)
+{
+    const struct rw_tier_config *c = &p->config.tier;
+    if (!p->part.recovered || !rw_partition_has_cold(p) || c->is_enabled || p->rows ||
+        !may_trim_void(p))
+        return;
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
+    if (t && (t->untiered_at || c->deletes_on_disable))
         rw_partition_trim_cold(p, p->part.local_start);
 }
 

@@ -66,12 +66,20 @@ static inline int64_t rw_partition_hole_below(const struct rw_partition *p)
     return rw_partition_lacks_rows(p) ? p->part.local_start : 0;
 }
 
+/* Disabling tiering has deleted the objects below this offset. 0 once all are uploaded again. */
+static inline int64_t rw_partition_void_below(const struct rw_partition *p)
+{
+    return p->cold.offloaded.stamp < p->cold.floor ? p->cold.offloaded.below : 0;
+}
+
 /* Adds rows, in the place of those that it has for their offsets. RW_E_NOMEM. */
 RW_MUST int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_row *rows, size_t n);
 /* Forgets what its rows have from `end` on, and the rows that the start has passed. */
 void rw_partition_clip_rows(struct rw_partition *p, int64_t end);
 /* Objects with a lower stamp are void, and so are the records that only they have. */
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor);
+/* While tiering is off, a leader's log starts at its first segment. */
+void rw_partition_trim_untiered(struct rw_partition *p);
 /* Moves the log start to `offset`, which is at most the local start. At rest too. */
 void rw_partition_trim_cold(struct rw_partition *p, int64_t offset);
 

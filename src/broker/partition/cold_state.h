@@ -13,7 +13,7 @@ struct rw_tier;
 struct rw_partition_cold {
     struct rw_tier *tier;          /* broker/cold/ */
     int64_t floor, off_seen;       /* as in struct rw_cold_file */
-    struct rw_offloaded offloaded; /* rw_log_offloaded() when the log was recovered */
+    struct rw_offloaded offloaded; /* from the log's recovery, or from void rows */
     int64_t copied_below;          /* segments below it may go: the bucket is known to have them */
     int64_t taken_over_ms;         /* rollway.cold.taken.over.ms */
     int64_t restored_end;          /* its entry of rollway.cold.restored.ends */

@@ -253,6 +253,7 @@ void rw_partition_assign(struct rw_partition *p, struct rw_part_event event)
     event.kind = RW_PART_ASSIGNED;
     rw_partition_step(p, event);
     rw_free(old);
+    rw_partition_trim_untiered(p);
     p->gets_replicas |= event.role == RW_PART_FOLLOWER || p->part.isr.n_followers > 0;
     note_new_replicas(p);
 }
