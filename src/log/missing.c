@@ -129,8 +129,7 @@ int rw_log_check_orphaned_indexes(const struct rw_log_listing *listing)
     return rc;
 }
 
-/* A truncation may have left the gap, so it is not treated as damage, which would stop consumers.
- */
+/* A truncation may have left the gap. Treating it as corruption would stop consumers there. */
 static int report_unconfirmed_gap(struct rw_log *log, struct rw_range gap)
 {
     rw_diag(log->env->diag, RW_WARN, "log",

@@ -38,7 +38,7 @@ struct rw_log_drop {
 RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop,
                         int *deleted);
 
-/* [W] What the last rw_log_drop() left to the bucket. That is durable before the files go, and
+/* [W] What was left to the bucket. rw_log_drop() makes that durable before the files go, which
  * needs no free space. */
 struct rw_offloaded rw_log_offloaded(const struct rw_log *log);
 /* [R] Durably raises it. */

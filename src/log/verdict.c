@@ -115,7 +115,8 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
      * It tiers no compacted log, which in turn may have no file of ours but the manifest. */
     v.must_have_all_segments =
         (e->has_own_files || e->is_compacted) && e->manifest->kafka_cleaned < 0;
-    v.must_confirm_gaps = e->is_served && lacks_manifest(e) && v.must_have_all_segments;
+    v.must_confirm_gaps =
+        e->is_served && !has_manifest(e) && !e->has_old_labels && e->manifest->kafka_cleaned < 0;
     /* An older version of the manifest may omit segments that were synced since. */
     v.journal_has_unsealed = (e->is_served || has_manifest(e)) && e->is_synced_always &&
                              !e->has_bad_slot && !e->has_old_labels;

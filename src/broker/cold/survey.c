@@ -290,15 +290,15 @@ static int64_t proven_start(const struct rw_cold_survey *v)
     return v->listing.is_doubtful ? 0 : rw_min(v->findings.first_present, deleted_below);
 }
 
-/* The end of the last gap that disabling tiering has left. An earlier leader may have uploaded
- * some of the records again, but the log cannot go on across a gap. */
+/* The end of the last gap that disabling tiering has left, or 0. An earlier leader may have
+ * uploaded some of the records again, but a log cannot have a gap. */
 static int64_t end_of_void_gaps(const struct rw_cold_survey *v)
 {
     const struct rw_cold_surveyor s = surveyor_of(v);
     const int64_t void_below = rw_partition_void_below(v->tier->partition);
-    int64_t from, to, end = s.start;
-    while (end < void_below && !v->listing.is_doubtful &&
-           rw_cold_next_gap(&v->listing, &s, end, &from, &to) && from < void_below)
+    int64_t from, to = s.start, end = 0;
+    while (to < void_below && !v->listing.is_doubtful &&
+           rw_cold_next_gap(&v->listing, &s, to, &from, &to) && from < void_below)
         end = rw_min(to, void_below);
     return end;
 }
