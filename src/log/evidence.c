@@ -72,6 +72,7 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
                                   .is_replica = log->is_replica,
                                   .is_synced_always = rw_log_is_synced_always(log),
                                   .is_compacted = log->config.cleanup_compact,
+                                  .is_untiered = args->is_untiered,
                                   .start = args->start_offset,
                                   .synced = args->synced,
                                   .committed = args->committed,

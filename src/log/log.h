@@ -35,6 +35,7 @@ struct rw_log_open_args {
      * is_replica the log is a broker's: it gets a manifest, and checks what it reads. */
     bool resumes;
     bool was_short;         /* rw_log_was_short(), for a log that has no readable manifest */
+    bool is_untiered;       /* so no program can have left its first segments to tiered storage */
     int64_t recovery_point; /* offset from recovery-point-offset-checkpoint; 0 scans everything */
     /* The synced mark is the highest of the recovery point and these two. No intact batch below it
      * is cut. Unlike the recovery point, they also keep offsets below them from being given again.

@@ -57,7 +57,10 @@ static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
 static void judge_start(const struct rw_log_evidence *e, struct rw_recovery_verdict *v)
 {
     v->first = e->manifest->first;
-    if (!e->is_served || has_manifest(e) || e->has_old_labels || !v->must_have_all_segments ||
+    /* Without files of ours the log may be Apache Kafka's, but only tiering excuses that. */
+    const bool must_have_first =
+        v->must_have_all_segments || (e->is_untiered && e->manifest->kafka_cleaned < 0);
+    if (!e->is_served || has_manifest(e) || e->has_old_labels || !must_have_first ||
         e->first_base <= e->start)
         return;
     if (e->first_epoch_start < e->first_base)
@@ -65,7 +68,7 @@ static void judge_start(const struct rw_log_evidence *e, struct rw_recovery_verd
     if (e->first_epoch_start < INT64_MAX)
         return;
     v->is_start_unknown = has_lost_manifest(e) || !e->is_empty;
-    if (has_lost_manifest(e))
+    if (has_lost_manifest(e) || (e->is_replica && !e->is_empty))
         v->first = e->start;
 }
 

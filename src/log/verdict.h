@@ -36,7 +36,7 @@ enum rw_file_state { RW_FILE_MISSING, RW_FILE_CORRUPT, RW_FILE_READABLE };
 
 struct rw_log_evidence {
     /* From the caller; see struct rw_log_open_args. */
-    bool read_only, is_served, is_replica, is_synced_always, is_compacted;
+    bool read_only, is_served, is_replica, is_synced_always, is_compacted, is_untiered;
     int64_t start, synced, committed;
 
     int64_t sync_point;            /* see sync_point.h; 0: there is no valid one */

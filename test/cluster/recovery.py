@@ -52,10 +52,19 @@ def remove_a_compacted_segment_and_the_manifest(node, topic):
     os.remove(f"{node.data}/{topic}-0/.rollway-manifest")
 
 
-def remove_a_segment_and_the_hidden_files(node, topic):
-    remove_a_segment(node, topic)
+def remove_the_hidden_files(node, topic):
     for path in glob.glob(f"{node.data}/{topic}-0/.rollway-*"):
         os.remove(path)
+
+
+def remove_a_segment_and_the_hidden_files(node, topic):
+    remove_a_segment(node, topic)
+    remove_the_hidden_files(node, topic)
+
+
+def remove_the_start_and_the_hidden_files(node, topic):
+    remove_the_start(node, topic)
+    remove_the_hidden_files(node, topic)
 
 
 def change_an_epoch(node, topic):
@@ -140,7 +149,7 @@ def _():
     c = Cluster()
     damages = DAMAGES + [cut_a_compacted_middle, remove_a_compacted_segment, change_the_topic_id]
     damages += [change_an_epoch_and_remove_its_file, remove_a_compacted_segment_and_the_manifest]
-    damages += [remove_a_segment_and_the_hidden_files]
+    damages += [remove_a_segment_and_the_hidden_files, remove_the_start_and_the_hidden_files]
     written = {d: write_segments(c, d.__name__) for d in damages}
     stop_in_turn(c)
     for damage in damages:

@@ -224,6 +224,7 @@ void rw_partition_trim_untiered(struct rw_partition *p)
 
 void rw_partition_cold_before_open(struct rw_partition *p)
 {
+    p->cold.work.is_untiered = !p->config.tier.is_enabled;
     p->cold.work.reads_file =
         rw_partition_is_unrecovered(p) &&
         (p->config.tier.is_enabled || p->shard->broker->store->identity.has_cold_records);

@@ -36,6 +36,7 @@ struct rw_partition_cold {
         int64_t start, floor, off_seen;
         int code;
         bool reads_file;   /* a recovery, until the partition has taken up what it found */
+        bool is_untiered;  /* an open */
         bool removes_file; /* a cut */
         bool has_cold;     /* a deletion of old segments */
     } work;

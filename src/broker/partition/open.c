@@ -153,6 +153,7 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
         .is_replica = p->found.has_replicas,
         .resumes = true,
         .was_short = p->work.has_former, /* a crash may have come before the new log's manifest */
+        .is_untiered = p->cold.work.is_untiered,
         .topic_id = p->topic_id,
         .topic_name = p->topic,
     };

@@ -55,6 +55,7 @@ static bool make_evidence(int number, struct rw_log_evidence *e, struct rw_manif
     e->start = pick(&number, 2) ? BASE : 0;
     e->is_synced_always = pick(&number, 2);
     e->is_compacted = pick(&number, 2);
+    e->is_untiered = pick(&number, 2);
     e->is_contiguous = pick(&number, 2);
     e->is_empty = pick(&number, 2);
     e->has_own_files = pick(&number, 2);
@@ -79,13 +80,18 @@ static void check_epochs(const struct rw_log_evidence *e, const struct rw_recove
         assert_int_not_equal(v->epochs, RW_EPOCHS_UNCHECKED);
 }
 
-static void check_replica(const struct rw_log_evidence *e, const struct rw_recovery_verdict *v)
+static void check_start(const struct rw_log_evidence *e, const struct rw_recovery_verdict *v)
 {
     const bool is_proven_deleted =
         e->start == BASE || (e->manifest_state == RW_FILE_READABLE ? e->manifest->first == BASE
                                                                    : e->first_epoch_start == BASE);
-    if (e->has_own_files && e->manifest->kafka_cleaned < 0)
+    if (e->manifest->kafka_cleaned < 0)
         assert_int_equal(v->first >= BASE || e->start == BASE, is_proven_deleted);
+}
+
+static void check_lost_manifest(const struct rw_log_evidence *e,
+                                const struct rw_recovery_verdict *v)
+{
     if (e->is_served && e->manifest->kafka_cleaned < 0)
         assert_int_equal(v->must_confirm_gaps, e->manifest_state != RW_FILE_READABLE);
     if (e->manifest_state == RW_FILE_READABLE)
@@ -110,8 +116,12 @@ static void only_proven_facts_are_believed(void **state)
             assert_true(v.first == m.first && !v.is_start_unknown);
         if (!e.read_only)
             check_epochs(&e, &v);
-        if (e.is_replica && (e.has_own_files || e.is_compacted) && !e.is_empty && !e.has_old_labels)
-            check_replica(&e, &v);
+        if (!e.is_replica || e.is_empty || e.has_old_labels)
+            continue;
+        if (e.has_own_files || e.is_compacted || e.is_untiered)
+            check_start(&e, &v);
+        if (e.has_own_files || e.is_compacted)
+            check_lost_manifest(&e, &v);
     }
     assert_true(n > 100000);
 }
