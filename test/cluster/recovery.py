@@ -784,13 +784,15 @@ def _():
             same(1, until(lambda: ends, "no report")[0], "the reported log end")
 
 
-def lead_without_the_first_segment(c, *also_lost):
+def lead_without_the_first_segment(c, looks_deleted=False):
     c[3].stop()
     for path in glob.glob(c[3].segments("t")[0].replace(".log", ".*")):
         os.remove(path)
-    for pattern in (".rollway-manifest", "leader-epoch-checkpoint", *also_lost):
-        for path in pathlib.Path(c[3].data, "t-0").glob(pattern):
-            path.unlink()
+    remove_the_hidden_files(c[3], "t")
+    epochs = pathlib.Path(c[3].data, "t-0", "leader-epoch-checkpoint")
+    epochs.unlink()
+    if looks_deleted:
+        epochs.write_text(f"0\n1\n0 {int(pathlib.Path(c[3].segments('t')[0]).stem)}\n")
     start(c, c[3])
     c.settled("t")
     c.lead("t", {0: 3})
@@ -811,7 +813,7 @@ def _():
 def _():
     c = Cluster(auto_leader_rebalance_enable="false")
     written = write_segments(c, "t")
-    lead_without_the_first_segment(c, "*rollway-*")  # or it would notice, and repair itself
+    lead_without_the_first_segment(c, looks_deleted=True)  # or it would notice, and repair itself
     c[3].says("leader_lacks_records")
     c[2].stop()
     change_an_epoch_and_remove_its_file(c[2], "t")
