@@ -135,17 +135,17 @@ def misses_that_tiering_goes_off_and_on(loses_rows):
     bucket = Bucket()
     c = cluster_with(bucket, metadata_log_max_record_bytes_between_snapshots=1000)
     c.create("t", [(1, 2)], min_insync_replicas=1, **TIERED)
-    made = fill(c, [1, 2])
+    c.write("t", ["first"])
+    c[2].stop()  # it depends on no object, so it can delete them without a leader
+    made = ["first", *fill(c, [1])]
     local_start = int(os.path.basename(c[1].segments("t")[0])[:20])
-    c[2].stop()
     c[1].stop()
     if loses_rows:  # as on a disk that had no space for them
         for path in glob.glob(c[1].data + "/t-0/rollway-cold-rows*"):
             os.remove(path)
     c[2].start()
     c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
-    for key in bucket.records():  # as another replica does once it has no records in the bucket
-        bucket.objects.pop(key, None)
+    until(lambda: not bucket.records(), "the objects stay")
     c.configure("t", remote_storage_enable="true")
     step("it learns of both changes only by a snapshot of the metadata")
     files, numbers = c.controller.data + "/__cluster_metadata-0/*.checkpoint", count(1 << 40)
