@@ -759,6 +759,29 @@ def _():
     is_healthy(c)
 
 
+@scenario("a follower does not take a later epoch's batch from a response that was being sent")
+def _():
+    def as_if_overwritten_once(response):
+        if b"batch-2" not in response or changed:
+            return response
+        changed.append(True)
+        at = response.index(b"batch-2") - log_bytes(c[1], "t").index(b"batch-1") + 15
+        return response[:at] + bytes([response[at] + 1]) + response[at + 1:]
+
+    c, changed = Cluster(), []
+    with Relay(c[1].listens["INNER"], lambda request: request) as relay:
+        relay.change_response = as_if_overwritten_once
+        c[1].stop()
+        c[1].advertises["INNER"] = relay.port
+        start(c, c[1])
+        c.create("t", [(1, 2)], min_insync_replicas=1)
+        for value in ("batch-1", "batch-2"):
+            c.write("t", [value])
+            until(lambda: log_bytes(c[2], "t") == log_bytes(c[1], "t"), "the copies differ")
+        assert changed
+        assert not re.search("cut a log|began a log", c[2].log()), "it had taken the other batch"
+
+
 @scenario("a replica whose syncs hang reports only its durable records")
 def _():
     if options.controller != "rollway":

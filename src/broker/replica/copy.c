@@ -17,9 +17,10 @@ struct turn {
     const uint8_t *batches; /* the whole ones of an answer */
     size_t bytes;
     struct rw_copied kinds;
-    int64_t lacked; /* offsets below the leader's log start that were not deleted for all */
-    int16_t error;  /* why it failed: the leader's answer, or ... */
-    int code;       /* ... an error here */
+    int32_t highest_epoch; /* of those batches */
+    int64_t lacked;        /* offsets below the leader's log start that were not deleted for all */
+    int16_t error;         /* why it failed: the leader's answer, or ... */
+    int code;              /* ... an error here */
 };
 
 static enum rw_follower_action run_turn(struct rw_replica *r, struct turn *t);
@@ -138,6 +139,7 @@ void rw_copy_reset(struct rw_replica *r)
     rw_list_remove(&r->lost);
     rw_list_remove(&r->for_sync.link);
     rw_list_remove(&r->acknowledging);
+    r->has_fetched_again = false;
     rw_copy_step(r, (struct rw_follower_event){.kind = RW_FOLLOWER_RESET});
     rw_partition_trouble_end(r->partition, RW_TROUBLE_CUT_REFUSED);
     if (r->is_syncing)
@@ -329,6 +331,8 @@ static void find_whole_batches(struct turn *t, struct rw_wire_records records, i
             t->event.overlaps = b.base_offset < next;
             t->event.straddles = t->event.overlaps && rw_batch_last_offset(&b) >= next;
         }
+        if (b.leader_epoch > t->highest_epoch)
+            t->highest_epoch = b.leader_epoch;
         t->kinds.has_markers |= rw_batch_is_control(&b);
         t->kinds.has_gaps |= b.base_offset != next;
         next = rw_batch_last_offset(&b) + 1;
@@ -348,6 +352,17 @@ static void note_throttle(struct rw_replica *r, const struct rw_fetch_response_p
     rw_fetcher_throttle(r, applies && p->part.end < row->high_watermark);
 }
 
+/* A response is read from the file while it is sent. A leader that was deposed meanwhile may have
+ * truncated the file, and filled it with its successor's batches. Appended to its own, they would
+ * hide the divergence. It rejects the next fetch, so a repeated response is what the log has. */
+static bool must_fetch_again(struct rw_replica *r, const struct turn *t)
+{
+    const struct rw_part *part = &r->partition->part;
+    const bool must = t->highest_epoch > part->leader_epoch && !r->has_fetched_again;
+    r->has_fetched_again = must;
+    return must;
+}
+
 static void take_records(struct rw_replica *r, const struct rw_fetch_response_partition *row,
                          struct turn *t)
 {
@@ -361,6 +376,8 @@ static void take_records(struct rw_replica *r, const struct rw_fetch_response_pa
         rw_fetcher_changed(r);
     t->event.kind = RW_FOLLOWER_CONTINUED;
     find_whole_batches(t, row->records, old_end);
+    if (must_fetch_again(r, t))
+        *t = (struct turn){.event.kind = RW_FOLLOWER_FAILED, .error = RW_KERR_FENCED_LEADER_EPOCH};
     (void)run_turn(r, t);
     note_throttle(r, row, old_end);
 }

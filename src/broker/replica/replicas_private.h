@@ -32,10 +32,11 @@ struct rw_replica {
     struct rw_waiter waiter;      /* for its log, or for the sync of what was copied */
     struct rw_told told;          /* with the batches that a job is writing */
     int64_t leaders_high_watermark;
-    bool is_syncing;     /* the fetcher's round waits for it */
-    bool is_to_renew;    /* its log has failed while it began anew */
-    bool is_renewed;     /* it may replace such a log, and its leader has not answered it yet */
-    int64_t copy_number; /* orders its fetches from before and after a new beginning */
+    bool is_syncing;        /* the fetcher's round waits for it */
+    bool is_to_renew;       /* its log has failed while it began anew */
+    bool has_fetched_again; /* since the last response had a later epoch than its leader's */
+    bool is_renewed;        /* it may replace such a log, and its leader has not answered it yet */
+    int64_t copy_number;    /* orders its fetches from before and after a new beginning */
     /* Its offset is out of a leader's range that has not said where it starts. */
     struct rw_link lost; /* among the fetcher's that are to ask */
     struct rw_timer pause;
