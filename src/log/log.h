@@ -297,6 +297,7 @@ void rw_log_configure(struct rw_log *log, const struct rw_log_config *config);
 struct rw_log_verify {
     uint64_t batches, records, bytes, bad_batches, bad_index_entries, checksum;
     int64_t first_bad_offset;
+    int64_t deleted_below; /* from the caller: corruption in earlier batches does not count */
     void (*report)(void *arg, const char *file, uint64_t at, int code, const char *why);
     bool (*stop)(void *arg); /* asked now and then; true: RW_E_CANCELED. NULL: never */
     void *arg;

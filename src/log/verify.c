@@ -198,17 +198,20 @@ static int check_indexes(struct check *c, const struct rw_index_view *offsets,
     return RW_OK;
 }
 
-/* Nobody can read what was trimmed from a standalone log. */
+/* Deleted records are neither read nor repaired. A corrupt last offset can make the first remaining
+ * batch look like a gap, which rw_log_locate() rules out only in a standalone log. */
 static int find_trimmed(struct check *c)
 {
-    const int64_t start = atomic_load(&c->log->start);
+    const bool is_standalone = c->log->is_standalone;
+    const int64_t start = is_standalone ? atomic_load(&c->log->start) : c->v->deleted_below;
     struct rw_locate first = {.at = c->size};
     c->trimmed = 0;
-    if (!c->log->is_standalone || start <= c->s->base)
+    if (start <= c->s->base)
         return RW_OK;
     const int rc =
         start < c->end ? rw_log_locate(c->log, c->s, c->size, c->end, start, &first) : RW_OK;
-    if (!rc)
+    const bool has_start = first.at < c->size && first.batch.base_offset <= start;
+    if (!rc && (is_standalone || start >= c->end || has_start))
         c->trimmed = first.at;
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }

@@ -294,6 +294,25 @@ z" ]
     [ "$("$RW_BIN" topic describe t -p --plain | cut -f 6)" = 2500 ]
 }
 
+@test "corruption in deleted records fails neither a verification nor a backup" {
+    rw_broker_start broker
+    export ROLLWAY_BROKERS=$RW_BROKER
+    "$RW_BIN" topic create t
+    seq -f %0900g 4 | "$RW_BIN" produce t --batch-size 1000 # one record in each batch
+    "$RW_BIN" topic trim t -o 2 --yes
+    rw_broker_stop TERM
+    flip "broker/data/t-0/$FIRST.log" 1500
+    "$RW_BIN" log verify broker/data
+    "$RW_BIN" log backup broker/data saved
+    mkdir again
+    "$RW_BIN" log restore saved again/data
+    rw_broker_start again
+    [ "$("$RW_BIN" consume t -e | sed 's/^0*//' | xargs)" = "3 4" ]
+    flip "broker/data/t-0/$FIRST.log" 2500
+    fails 8 DAMAGED log verify broker/data
+    fails 8 corrupt log backup broker/data saved
+}
+
 @test "backups beside a writer are whole, each of them" {
     rw_broker_start broker
     export ROLLWAY_BROKERS=$RW_BROKER

@@ -152,6 +152,7 @@ int rw_backup_plan_make(struct rw_log_home *home, const char *dir, struct rw_bac
         /* Damage, and not in what is being written: what lies behind it counts. */
         args.recovery_point = intact;
     }
+    v.deleted_below = p->beside.start;
     if (!rc)
         rc = rw_log_verify(log, &v);
     if (!rc) {

@@ -154,7 +154,10 @@ static int verify_log(struct rw_cli *cli, const char *dir, const char *only,
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
     struct report report = {.cli = cli, .only = only};
-    struct rw_log_verify v = {.report = print_damage, .stop = rw_cli_should_stop, .arg = &report};
+    struct rw_log_verify v = {.report = print_damage,
+                              .stop = rw_cli_should_stop,
+                              .arg = &report,
+                              .deleted_below = beside.start};
     const int64_t start = rw_log_start(log);
     if (!beside.partition && beside.start > start)
         rc = rw_log_refresh(log, rw_min(beside.start, rw_log_end(log)));
