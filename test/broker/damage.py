@@ -104,6 +104,19 @@ def _():
     same(1, b.log().count("the manifest is missing or corrupt"), "warnings")
 
 
+@scenario("without a manifest, the offsets between a compacted log's segments are named as unknown")
+def _():
+    b = with_records("log.cleaner.enable=false", cleanup_policy="compact")
+    b.stop()
+    for path in glob.glob(b.segments("t")[1].replace(".log", ".*")):
+        os.remove(path)
+    os.remove(f"{b.data}/t-0/.rollway-manifest")
+    b.start()
+    same(without(*range(5, 10)), values(b.read("t")))
+    warnings = [line for line in b.log().splitlines() if "were compacted or lost" in line]
+    assert len(warnings) == 1 and "from=5 below=10" in warnings[0], b.log()
+
+
 @scenario("after a restart the scrubber goes on where it was, and then reads what lies before")
 def _():
     def stored_offset():
