@@ -585,6 +585,21 @@ static int overlay_epochs(struct rw_epochs *from_batches, const struct rw_epochs
     return rc;
 }
 
+/* The manifest no longer has a checksum for the old checkpoint, so the next open would believe it.
+ * It may also have been what confirmed the epochs. They are therefore stored at once if possible,
+ * or a second crash would put them in doubt again. */
+static int replace_epoch_checkpoint(const struct recovery *r)
+{
+    struct rw_log *log = r->log;
+    const bool are_confirmed = log->is_replica && r->verdict.must_confirm_epochs &&
+                               log->epochs.n > 0 && !rw_log_must_be_copied(log);
+    if (are_confirmed && rw_log_write_epochs(log) == RW_OK)
+        return RW_OK;
+    if (are_confirmed) /* the next flush tries again, and reports a failure */
+        rw_log_note_number(log, &log->manifest.outdated_epochs_crc, 0);
+    return rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
+}
+
 static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
     int rc = load_listing(log, args, r);
@@ -666,8 +681,7 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
      * very epochs, and a reader that comes first must get them too. */
     log->epochs_were_vouched = log->is_served && !log->is_suspect && has_epochs &&
                                r->evidence.manifest_state == RW_FILE_READABLE;
-    /* Nothing vouches for it now, so an open before the next flush would believe it. */
-    return rc || !has_lost_epochs ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
+    return rc || !has_lost_epochs ? rc : replace_epoch_checkpoint(r);
 }
 
 int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)

@@ -43,6 +43,46 @@ static void a_flipped_bit_in_the_checkpoint_changes_no_batch(void **state)
     }
 }
 
+/* The first crash came after the checkpoint was written at last, but before the manifest was. */
+static void open_with_a_checkpoint_ahead_of_the_manifest(struct replica *r, bool is_full)
+{
+    static const char text[] = "0\n6\n1 0\n2 4\n3 8\n4 12\n5 16\n6 20\n";
+    struct rw_path path;
+    crash_with_a_full_disk(r);
+    assert_int_equal(rw_path_join(&path, r->t.dir, RW_EPOCHS_NAME, NULL), RW_OK);
+    assert_int_equal(rw_file_replace(&r->t.env, path.s, text, sizeof(text) - 1, true), RW_OK);
+    rw_sim_disk_set_capacity(r->t.disk, is_full);
+    open_replica(r, false, end_of(r));
+    rw_sim_disk_set_capacity(r->t.disk, 0);
+    assert_false(rw_log_is_suspect(r->t.log));
+}
+
+static void confirmed_epochs_are_not_doubted_after_a_second_crash(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (int is_full = 0; is_full < 2; is_full++) {
+        open_with_a_checkpoint_ahead_of_the_manifest(&r, is_full);
+        log_test_power_cut(&r.t, 1);
+        open_replica(&r, false, end_of(&r));
+        assert_false(rw_log_is_suspect(r.t.log));
+        log_test_deinit(&r.t);
+    }
+}
+
+static void confirmed_epochs_correct_a_batch_after_a_second_crash(void **state)
+{
+    (void)state;
+    struct replica r;
+    open_with_a_checkpoint_ahead_of_the_manifest(&r, false);
+    log_test_power_cut(&r.t, 1);
+    flip(&r, 1, EPOCH_AT + 3, 4);
+    open_replica(&r, false, end_of(&r));
+    assert_false(rw_log_is_suspect(r.t.log));
+    assert_int_equal(read_batches(&r), BATCHES + 2);
+    log_test_deinit(&r.t);
+}
+
 /* Under a lazy flush policy, the epochs above the recovery point are read from the batches. */
 static void a_replica_that_has_only_a_gap_left_is_copied_again(void **state)
 {
@@ -65,6 +105,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_outdated_checkpoint_is_not_taken_for_corruption),
         cmocka_unit_test(a_flipped_bit_in_the_checkpoint_changes_no_batch),
+        cmocka_unit_test(confirmed_epochs_are_not_doubted_after_a_second_crash),
+        cmocka_unit_test(confirmed_epochs_correct_a_batch_after_a_second_crash),
         cmocka_unit_test(a_replica_that_has_only_a_gap_left_is_copied_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
