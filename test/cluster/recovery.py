@@ -782,6 +782,32 @@ def _():
         assert not re.search("cut a log|began a log", c[2].log()), "it had taken the other batch"
 
 
+@scenario("a replica whose epoch checkpoint is outdated does not report that the leader lacks records")
+def _():
+    names = ["t-0/leader-epoch-checkpoint", "t-0/.rollway-manifest"]
+    c = Cluster(replica_high_watermark_checkpoint_interval_ms=100)
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["old"])
+    data = pathlib.Path(c[3].data)
+    old = {name: (data / name).read_bytes() for name in names}
+    c[1].stop()
+    start(c, c[1])
+    c.settled("t")
+    for value in ("new", "newer", "newest"):
+        c.write("t", [value])
+    until(lambda: "t 0 4" in (data / "replication-offset-checkpoint").read_text(), "no checkpoint")
+    c.kill([c[3]])
+    step("the new epoch was durable only in the journal, which is lost")
+    for name, content in old.items():
+        (data / name).write_bytes(content)
+    for path in data.glob("*journal*"):
+        path.unlink()
+    start(c, c[3])
+    is_whole_everywhere(c, "t", ["old", "new", "newer", "newest"])
+    until(lambda: "began a log anew" in c[3].log(), "it is not copied again")
+    assert "cut_refused" not in c[3].log(), c[3].log()
+
+
 @scenario("a replica whose syncs hang reports only its durable records")
 def _():
     if options.controller != "rollway":
