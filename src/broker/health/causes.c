@@ -37,8 +37,9 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
          "TOPIC`"},
     [RW_TROUBLE_SET_ASIDE] =
         {"records_set_aside", RW_WARN, "records that may exist nowhere else are set aside",
-         "read the folder with `rollway log dump --records`, produce again what is missed, and "
-         "then delete it or move it out of log.dirs"},
+         "if the broker is copying the partition again, wait until it is in sync; if the directory "
+         "remains, read it with `rollway log dump --records`, produce missing records again, and "
+         "delete it or move it out of log.dirs"},
     [RW_TROUBLE_LOG_DAMAGED] = {"log_damaged", RW_ERROR, "a log has damage that is not repaired",
                                 "check the disk, and start any replica that is down; if no replica "
                                 "has the records, run `rollway cluster restore "
