@@ -782,7 +782,7 @@ def _():
         assert not re.search("cut a log|began a log", c[2].log()), "it had taken the other batch"
 
 
-@scenario("a replica whose epoch checkpoint is outdated does not report that the leader lacks records")
+@scenario("a replica whose epoch checkpoint is outdated does not blame its leader")
 def _():
     names = ["t-0/leader-epoch-checkpoint", "t-0/.rollway-manifest"]
     c = Cluster(replica_high_watermark_checkpoint_interval_ms=100)
