@@ -378,6 +378,33 @@ def _():
     c[1].says("cannot confirm the offsets of the last remaining copy")
 
 
+@scenario("the last unconfirmed copy is taken before its offsets are given up", long=True)
+def _():
+    def are_compacted():
+        c.write("t", ["x" * 10000], key="filler")
+        return "deleted" not in dict(keys_of(c)) and b"outdated" not in content(c[2])
+
+    c = Cluster(log_cleaner_backoff_ms=50)
+    c.create("t", [(1, 2)], cleanup_policy="compact", segment_bytes=16384, delete_retention_ms=100,
+             min_cleanable_dirty_ratio=0.01, min_insync_replicas=1)
+    alive = "alive".ljust(10000, ".")
+    for key, value in [("a", "first"), ("b", "outdated"), ("b", alive), ("c", "x" * 10000)]:
+        c.write("t", [value], key=key)
+    c.write("t", [None], key="deleted")  # so the batches are mixed only on the operator's order
+    until(are_compacted, "no compaction")
+    for node in (2, 1):
+        c[node].stop()
+    step("broker 2 has the offsets 0 and 2, and has lost the segment after them")
+    os.remove(c[2].segments("t")[1])
+    make_former_copy(c[2])
+    os.truncate(c[1].segments("t")[0], 0)
+    c[1].start()
+    c[2].start()
+    is_named(c, "deleted keys could come back")
+    c.rollway("topic", "give-up", "t", "-p", 0, "--offsets", "0-2", "--yes")
+    same([(0, "a"), (2, "b"), (3, "c")], [(r.offset, r.key) for r in c.read("t")][:3])
+
+
 @scenario("a value that a repair brings back goes again before its tombstone")
 def _():
     c = leave_only_a_former_copy(3600000, [("deleted", None)])

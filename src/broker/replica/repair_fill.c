@@ -247,23 +247,27 @@ static void give_up(struct rw_repair *r)
         splice_batches(r);
 }
 
+/* A splice of records that are given up is always completed, so it continues in the next round. */
 static void begin_round(struct rw_repair *r, enum rw_repair_round round)
 {
-    rw_splice_free(r->splice);
-    r->splice = NULL;
+    if (!is_given_up(r)) {
+        rw_splice_free(r->splice);
+        r->splice = NULL;
+    }
     r->round = round;
     r->asked = -1;
     rw_repair_ask_another(r);
 }
 
-/* Every replica has answered, and none has offered anything for the rest of the stretch. */
+/* Every replica has answered, and none has offered anything for the rest of the stretch. After a
+ * partial splice the next attempt can ask, unless this one is about to give up the rest. */
 static bool needs_last_copy(const struct rw_repair *r)
 {
     const struct rw_partition *p = r->partition;
     const struct rw_repair_obstacles *o = &r->obstacles;
     return p->part.role == RW_PART_LEADER && !rw_log_is_contiguous(p->log) && o->silent < 0 &&
            !o->do_not_fit && !o->could_revive && o->intact_from >= r->scrub.damage_below &&
-           !(r->splice && rw_splice_is_usable(r->splice));
+           (is_given_up(r) || !(r->splice && rw_splice_is_usable(r->splice)));
 }
 
 void rw_repair_exhausted(struct rw_repair *r)
