@@ -30,6 +30,11 @@ void sim_rots_forget(struct sim_inode *i, uint64_t from, uint64_t to)
             i->rots[k] = i->rots[--i->n_rots];
 }
 
+void rw_sim_disk_count_as_written(struct rw_sim_disk *d, const char *path, uint64_t at)
+{
+    sim_rots_forget(sim_inode_at(d, path), at, at + 1);
+}
+
 bool rw_sim_disk_has_rot(const struct rw_sim_disk *d)
 {
     RW_LIST_EACH (l, &d->inodes) {

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "log/path.h"
 #include "sim/cluster/node.h"
 
 enum { TXNS_MAX = 1 << 14, PRODUCER_IDS_MAX = 1 << 12, BUCKETS = 256 };
@@ -76,6 +77,16 @@ struct rw_sim_history *rw_sim_history_find(enum rw_sim_topic topic, int32_t inde
     while (h && (h->topic != topic || h->index != index))
         h = h->next;
     return h;
+}
+
+struct rw_sim_history *rw_sim_history_in(const char *dir)
+{
+    char topic[sizeof(struct rw_path)];
+    int32_t index;
+    if (!rw_name_partition(strrchr(dir, '/') + 1, topic, &index))
+        return NULL;
+    const enum rw_sim_topic known = rw_sim_topic_named(rw_str(topic));
+    return known == RW_SIM_SCRATCH ? NULL : rw_sim_history_find(known, index);
 }
 
 /* ---- producers and transactions ---- */

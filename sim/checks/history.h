@@ -92,6 +92,8 @@ struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id
 struct rw_sim_history *rw_sim_history_known(struct rw_uuid id, int32_t index);
 /* Of a topic that is made once. NULL: nobody has it yet. */
 struct rw_sim_history *rw_sim_history_find(enum rw_sim_topic topic, int32_t index);
+/* NULL also if its topic comes and goes, or the directory is not a partition's. */
+struct rw_sim_history *rw_sim_history_in(const char *dir);
 
 /* A record below somebody's high watermark: it must be the history's, or becomes its next. */
 void rw_sim_history_meet(struct rw_sim_history *h, const struct rw_batch *b,

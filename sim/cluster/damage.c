@@ -3,11 +3,13 @@
 
 #include <inttypes.h>
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/crc32c.h"
 #include "batch/batch.h"
 #include "log/epochs.h"
 #include "log/manifest.h"
 #include "log/path.h"
+#include "sim/checks/history.h"
 #include "sim/cluster/decay.h"
 
 struct walk {
@@ -100,7 +102,7 @@ static bool is_unprotected(const struct walk *w, uint64_t at)
 
 /* The manifest vouches for the epoch checkpoint, which tells of that offset. Otherwise a full disk
  * or a crash has kept it from being written, or the record was being deleted. */
-static bool has_witness_of_epoch(const struct walk *w, int64_t offset)
+static bool has_witness_of_epoch(const struct walk *w, int64_t offset, int32_t *ret_epoch)
 {
     struct rw_vfs *vfs = rw_sim_disk_vfs(w->disk);
     struct rw_path folder, path;
@@ -121,6 +123,7 @@ static bool has_witness_of_epoch(const struct walk *w, int64_t offset)
     rw_epochs_init(&epochs);
     const bool covers = rw_epochs_parse(&epochs, (const char *)text.p, text.n) || epochs.n == 0 ||
                         epochs.at[0].start <= offset;
+    *ret_epoch = rw_epochs_at(&epochs, offset);
     rw_epochs_deinit(&epochs);
     return covers && manifest.epochs_crc == rw_crc32c(0, text.p, text.n);
 }
@@ -145,12 +148,29 @@ static bool can_be_noticed(const struct walk *w, uint64_t at, uint8_t mask)
 {
     struct rw_batch b;
     size_t start;
+    int32_t epoch;
     if (!find_batch(w, at, &start, &b))
         return true;
     if (at - start >= 8)
-        return !rw_sim_has(RW_SIM_LAZY_FLUSH) && has_witness_of_epoch(w, rw_batch_last_offset(&b));
+        return !rw_sim_has(RW_SIM_LAZY_FLUSH) &&
+               has_witness_of_epoch(w, rw_batch_last_offset(&b), &epoch);
     const uint64_t bits = (uint64_t)mask << 8 * (7 - (at - start));
     return !stays_in_gap(w, start, &b, (int64_t)((uint64_t)b.base_offset ^ bits));
+}
+
+/* The first batch of an epoch was neither synced nor committed, and the flip has given it the
+ * previous epoch. No file has the right one, so the batch may be committed as it is now. The
+ * replicas must still agree on it. */
+static bool passes_for_previous_epoch(const struct walk *w, size_t start, const struct rw_batch *b)
+{
+    enum { EPOCH_AT = 12 };
+    struct rw_path dir;
+    int32_t epoch;
+    RW_ASSERT(rw_path_parent(&dir, w->found.s) == RW_OK);
+    const struct rw_sim_history *h = rw_sim_history_in(dir.s);
+    const uint8_t *flipped = rw_sim_disk_written(w->disk, w->found.s).p + start + EPOCH_AT;
+    return h && b->base_offset >= h->end && has_witness_of_epoch(w, b->base_offset, &epoch) &&
+           epoch < b->leader_epoch && epoch == (int32_t)rw_load_be32(flipped);
 }
 
 static bool is_in_budget(const struct walk *w, const char *path, uint64_t from, uint64_t to)
@@ -185,6 +205,8 @@ static void flip_bit(const struct walk *w, uint64_t at)
         rw_sim_tell("that is byte %" PRIu64 " of the batch from %" PRId64 " to %" PRId64,
                     at - start, b.base_offset, rw_batch_last_offset(&b));
     RW_ASSERT(rw_sim_disk_rot(w->disk, w->found.s, at, mask) == RW_OK);
+    if (is_in_batch && w->kind == RW_SIM_WRONG_HEADERS && passes_for_previous_epoch(w, start, &b))
+        rw_sim_disk_count_as_written(w->disk, w->found.s, at);
 }
 
 static void cut_file(const struct walk *w, uint64_t at)

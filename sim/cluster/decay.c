@@ -132,17 +132,6 @@ static int64_t synced_mark(const struct rw_sim_node *n, const struct rw_sim_hist
     return rw_min(mark, h->end);
 }
 
-/* NULL: its topic comes and goes, or the folder is no partition's. */
-static struct rw_sim_history *history_in(const char *dir)
-{
-    char topic[sizeof(struct rw_path)];
-    int32_t index;
-    if (!rw_name_partition(strrchr(dir, '/') + 1, topic, &index))
-        return NULL;
-    const enum rw_sim_topic known = rw_sim_topic_named(rw_str(topic));
-    return known == RW_SIM_SCRATCH ? NULL : rw_sim_history_find(known, index);
-}
-
 static int has_earlier_segment(void *arg, const char *name)
 {
     return rw_name_ends(name, RW_SUFFIX_LOG) && strcmp(name, arg) < 0;
@@ -166,7 +155,7 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
     struct rw_path dir, name;
     RW_ASSERT(rw_path_parent(&dir, path) == RW_OK);
     (void)snprintf(name.s, sizeof(name.s), "%s", strrchr(path, '/') + 1);
-    struct rw_sim_history *h = history_in(dir.s);
+    struct rw_sim_history *h = rw_sim_history_in(dir.s);
     const bool is_alone = rw_sim_has(RW_SIM_LONE_DISK);
     uint64_t size = 0;
     /* A lone log that loses its first segment starts later. */
