@@ -1,6 +1,6 @@
 /* Makes the topics, and does what operators do meanwhile. */
 #include "meta/maintenance.h"
-#include "sim/checks/replicas.h"
+#include "sim/checks/history.h"
 #include "sim/cluster/decay.h"
 #include "sim/clients/work.h"
 
@@ -120,9 +120,9 @@ static void delete_records(struct rw_sim_client *c)
     rw_sim_tell("has deleted the records below %lld", (long long)below.offset);
     if (below.offset > h->deleted_below && epoch >= h->deleted_from_epoch)
         h->deleted_below = below.offset;
-    const struct rw_partition *p = rw_sim_replica_at(leader, h);
-    if (p && p->part.role == RW_PART_LEADER && p->part.leader_epoch > h->epoch)
-        h->epoch = p->part.leader_epoch; /* a deletion is committed as records are */
+    /* A deletion is committed as records are. Its leader may have been replaced since. */
+    if (h->replicas[leader].led_epoch > h->epoch)
+        h->epoch = h->replicas[leader].led_epoch;
 }
 
 static void set_tiering(struct rw_sim_client *c, const char *value)
