@@ -656,6 +656,7 @@ static void a_damaged_checkpoint_is_not_believed_by_the_open_after_next(void **s
     log_test_close(&r.t, true);
     log_test_file(&r.t, RW_EPOCHS_NAME, path, sizeof(path));
     assert_int_equal(rw_file_replace(&r.t.env, path, "0\n1\n99 0\n", 9, true), RW_OK);
+    rw_sim_disk_set_capacity(r.t.disk, 1); /* otherwise the first open replaces it */
     for (int i = 0; i < 2; i++) {
         open_replica(&r, false, end_of(&r));
         assert_int_equal(rw_log_latest_epoch(r.t.log), latest);
