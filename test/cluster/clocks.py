@@ -1,10 +1,12 @@
 #!/usr/bin/python3
-"""One broker's clock is a month ahead, and nothing expires by it."""
+"""One broker's clock is wrong by a month, and nothing expires by it."""
 
+import glob
 import os
 import subprocess
 
-from kit import Cluster, errors, main, numbered, same, scenario, stays, step, until, values
+from kit import Cluster, batch, errors, main, numbered, same, scenario, stays, step, until, values
+from kit.bucket import Bucket
 from kit.group_requests import commit
 from kit.health import is_reported
 from kit.relays import Relays
@@ -91,6 +93,42 @@ def _():
     c.mend()
     until(lambda: complains(c[1]), "it does not ask again")
     same(numbered("r", 10), values(c.read("t")), "the records")
+
+
+def retry_of_a_tiered_batch_is_known(ahead_at_upload, ahead_at_retry):
+    def send():
+        c.settled("t")
+        return until(lambda: (got := c[1].produce("t", 0, once))[0] == "NONE" and got, "no ack")[1]
+
+    bucket, once = Bucket(), batch([b"once"], pid=7, epoch=0, sequence=0)
+    c = Cluster(**EAGER, **dict(line.split("=", 1) for line in bucket.settings()))
+    if ahead_at_upload:
+        c[1].stop()
+        start_ahead(c[1], ahead_at_upload)
+        is_reported(c, c[1], "clock_differs")
+    tiered = {"remote_storage_enable": "true", "local_retention_bytes": 1, "segment_bytes": 1 << 20}
+    c.create("t", [(1,)], min_insync_replicas=1, message_timestamp_after_max_ms=1 << 62, **tiered)
+    same(0, send())
+    for _ in range(3):
+        c.write("t", ["x" * 600_000])
+    until(lambda: len(c[1].segments("t")) == 1, "segments stay on the disk")
+    step("the replica loses its producer snapshots")
+    c[1].stop()
+    for name in "*.snapshot", ".rollway-resume":
+        for path in glob.glob(f"{c[1].data}/t-0/{name}"):
+            os.truncate(path, 7)
+    start_ahead(c[1], ahead_at_retry)
+    same(0, send(), "the offset of the retry")
+
+
+@scenario("a broker whose clock is ahead reads its lost producer state from the bucket")
+def _():
+    retry_of_a_tiered_batch_is_known(0, MONTH)
+
+
+@scenario("lost producer state is read from objects that were uploaded while the clock was behind")
+def _():
+    retry_of_a_tiered_batch_is_known(-MONTH, 0)
 
 
 main()

@@ -47,10 +47,11 @@ void rw_tier_cancel_recall(struct rw_tier *t)
         recall_free(r);
 }
 
-/* The producer ids of a restored topic's source mean nothing here. -1: rows are missing. */
+/* The producer ids of a restored topic's source mean nothing here. No row is too old before another
+ * broker has confirmed the time. -1: rows are missing. */
 static int64_t first_repeatable(const struct rw_partition *p)
 {
-    const int64_t since_ms = rw_shard_wall_ms(p->shard) - RW_PRODUCERS_SILENT_MS;
+    const int64_t since_ms = rw_clocks_now(p->shard).passed_ms - RW_PRODUCERS_SILENT_MS;
     int64_t at = p->part.local_start;
     for (uint64_t bytes = 0; at > p->part.start && bytes < LOG_BYTES_MAX;) {
         const struct rw_cold_row *row = rw_cold_rows_find(p->rows, at - 1);

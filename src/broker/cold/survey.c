@@ -310,7 +310,7 @@ static size_t keep_described(struct rw_cold_survey *v)
     struct rw_cold_row *rows = v->findings.found;
     size_t n = 0;
     for (size_t i = 0; i < v->findings.n_found; i++) {
-        rows[i].put_ms = rw_shard_wall_ms(v->folder.shard);
+        rows[i].put_ms = rw_clocks_now(v->folder.shard).agreed_ms;
         /* The cluster that wrote it went on after the backup. Clients would wait for its epoch. */
         rows[i].is_foreign |=
             p->cold.floor == 0 && rows[i].object.name.epoch > p->part.leader_epoch;

@@ -128,7 +128,7 @@ static void add_row(struct rw_cold_upload *u)
 {
     struct rw_partition *p = u->tier->partition;
     u->row.to = u->row.object.name.to;
-    u->row.put_ms = rw_shard_wall_ms(p->shard);
+    u->row.put_ms = rw_clocks_now(p->shard).agreed_ms;
     if (rw_partition_add_rows(p, &u->row, 1)) {
         fail(u, "out of memory");
         return;
