@@ -162,12 +162,13 @@ static bool has_start_to_take(const struct step *s)
 }
 
 /* After a restart nobody knows which leader has filled the log so far, or whether its disk has lost
- * tombstones that the others have dropped since. It is kept for as long as this leader has all that
- * follows. */
+ * tombstones that the others have dropped since. A failed log can lose them without a restart. The
+ * log is kept for as long as this leader has all that follows. */
 static bool may_miss_tombstones(const struct step *s)
 {
-    return s->event->is_compacted && s->f->source < 0 &&
-           (s->part->is_filling || s->facts->compacts);
+    const struct rw_part *p = s->part;
+    return s->event->is_compacted && (s->f->source < 0 || p->end < p->lost_below) &&
+           (p->is_filling || s->facts->compacts);
 }
 
 /* Not a candidate that has all that its leader calls committed. The gap may be damage at the

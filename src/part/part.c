@@ -136,6 +136,8 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
     p->first_unstable = e->first_unstable;
     p->high_watermark = rw_max(rw_min(high_watermark, p->end), p->local_start);
     p->everywhere = rw_min(p->everywhere, p->end);
+    if (p->start == p->end) /* no key is left whose tombstone it could lack */
+        p->lost_below = 0;
     for (int i = 0; i < 2; i++)
         p->holds[i].until = rw_min(p->holds[i].until, p->end);
 }
@@ -147,7 +149,10 @@ static void compare_with_failed_log(struct rw_part *p, int64_t end)
 {
     const bool is_leader = p->role == RW_PART_LEADER;
     const bool is_last = is_leader && rw_isr_size(&p->isr) == 1;
-    p->has_lost |= end < (is_last ? p->durable : rw_part_mark(p, RW_MARK_DURABLE));
+    const int64_t reported = rw_part_mark(p, RW_MARK_DURABLE);
+    p->has_lost |= end < (is_last ? p->durable : reported);
+    if (end < reported)
+        p->lost_below = rw_max(p->lost_below, reported);
     p->yields |= is_leader && !is_alone(p) && end < p->end;
 }
 

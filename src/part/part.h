@@ -67,6 +67,7 @@ struct rw_part {
     int32_t agree_from;  /* the first leader epoch in which it may have to agree; 0: none */
     int32_t told_epoch;  /* the last whose leader has found that its log continues this one */
     int64_t had;         /* above end: the stored high watermark of a log that was found shorter */
+    int64_t lost_below;  /* above end: it had reported these records as durable, and lost them */
     int64_t start, local_start, end, durable;
     /* Copied batches with offset gaps. Recovery removes them unless a flush has recorded the gaps
      * in the manifest, so they wait for one under any flush policy. */

@@ -288,6 +288,23 @@ static void test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader(void **
     }
 }
 
+/* The leader may have dropped the tombstones that this replica had reported as durable. */
+static void test_a_failed_log_that_lost_its_end_doubts_the_gaps_there(void **state)
+{
+    (void)state;
+    begin_in(RW_FOLLOWER_FETCHING);
+    facts.compacts = facts.is_in_sync = true;
+    event.told.high_watermark = 20;
+    assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+    facts.is_in_sync = false;
+    part.lost_below = 11;
+    assert_int_equal(reason_after(RW_FOLLOWER_POSITIONS_TAKEN), RW_CUT_NONE);
+    event.is_compacted = true;
+    assert_int_equal(reason_after(RW_FOLLOWER_POSITIONS_TAKEN), RW_CUT_TOMBSTONES);
+    part.end = part.durable = 11;
+    assert_int_equal(reason_after(RW_FOLLOWER_POSITIONS_TAKEN), RW_CUT_NONE);
+}
+
 static void test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again(void **state)
 {
     (void)state;
@@ -316,6 +333,7 @@ int main(void)
         cmocka_unit_test(test_a_compacted_log_is_filled_by_one_leader),
         cmocka_unit_test(test_an_added_replica_makes_its_directory_before_it_can_join_the_isr),
         cmocka_unit_test(test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader),
+        cmocka_unit_test(test_a_failed_log_that_lost_its_end_doubts_the_gaps_there),
         cmocka_unit_test(test_a_log_that_ends_inside_a_batch_of_the_leader_is_copied_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -90,6 +90,20 @@ static void test_a_failed_log_that_comes_back_shorter(void **state)
     }
 }
 
+static void test_lost_records_are_remembered_until_the_log_is_emptied(void **state)
+{
+    (void)state;
+    for (enum rw_part_role role = RW_PART_LEADER; role <= RW_PART_FOLLOWER; role++) {
+        assert_int_equal(after_failure(role, 7).lost_below, 0);
+        struct rw_part p = after_failure(role, 6);
+        assert_int_equal(p.lost_below, 7);
+        step(&p, (struct rw_part_event){RW_PART_CUT, .end = 5, .durable = 5});
+        assert_int_equal(p.lost_below, 7);
+        step(&p, (struct rw_part_event){RW_PART_CUT, .has_lost = true});
+        assert_int_equal(p.lost_below, 0);
+    }
+}
+
 static void test_policy_change(void **state)
 {
     (void)state;
@@ -481,6 +495,7 @@ int main(void)
         cmocka_unit_test(test_durable_policy_waits_for_the_disk),
         cmocka_unit_test(test_lazy_policy_shows_at_once),
         cmocka_unit_test(test_a_failed_log_that_comes_back_shorter),
+        cmocka_unit_test(test_lost_records_are_remembered_until_the_log_is_emptied),
         cmocka_unit_test(test_policy_change),
         cmocka_unit_test(test_open_after_crash),
         cmocka_unit_test(test_trim_and_truncate),
