@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Who leads after all nodes were down and a disk has lost records, and what followers refuse."""
 
+import base64
 import glob
 import os
 import pathlib
@@ -12,6 +13,7 @@ from kit import Cluster, Skip, errors, main, numbered, options, same, scenario, 
 from kit import values, write_file
 from kit.ailments import FAIL, HANG, NO_SPACE, SYNCS, ailing
 from kit.health import is_healthy, is_missed, is_named, is_reported
+from kit.kwire import crc32c
 from kit.relay import Relay
 from kit.requests import produce_request
 
@@ -238,6 +240,45 @@ def _():
     c[3].kill()
     start(c, c[3])
     until(lambda: leaders() == {3}, "node 3 still counts as short")
+
+
+def write_journal(node, topic, one_batch):
+    """A journal with one entry, for partition 0. With the id 0, its checksum is a plain CRC32C."""
+    for path in glob.glob(node.data + "/rollway-journal-*"):
+        os.remove(path)
+    topic_id = pathlib.Path(node.data, topic + "-0", "partition.metadata").read_text().split()[-1]
+    entry = base64.urlsafe_b64decode(topic_id + "==") + bytes(4) + one_batch
+    path = pathlib.Path(node.data, "rollway-journal-" + "0" * 16)
+    path.write_bytes(crc32c(entry).to_bytes(4, "big") + entry)
+
+
+@scenario("a replica waits for the others if only its journal shows that it has lost records")
+def _():
+    c = Cluster(rollway_recovery_wait_ms=0)
+    c.create("t", [(3, 2, 1)])
+    c.write("t", ["early"])
+    c[1].stop()
+    for value in "synced", "journaled":
+        c.write("t", [value])
+    c[2].kill()
+    c[3].kill()
+    step("node 3 loses two batches, and its journal has only the second")
+    data = pathlib.Path(c[3].first_segment("t")).read_bytes()
+    ends = [0]
+    for _ in range(3):
+        ends.append(ends[-1] + 12 + int.from_bytes(data[ends[-1] + 8:ends[-1] + 12], "big"))
+    write_journal(c[3], "t", data[ends[2]:ends[3]])
+    os.truncate(c[3].first_segment("t"), ends[1])
+    for name in "replication-offset-checkpoint", "recovery-point-offset-checkpoint":
+        write_file(f"{c[3].data}/{name}", "0\n0\n")
+    start(c, c[1], c[3])
+    c[3].says("records in the journal do not continue their log")
+    stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads", 1)
+    c[3].kill()
+    start(c, c[3])
+    stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads after a restart", 1)
+    start(c, c[2])
+    is_whole_everywhere(c, "t", ["early", "synced", "journaled"])
 
 
 @scenario("a replica that ends before its stored high watermark logs a warning")

@@ -106,7 +106,9 @@ static void delete_expired(const struct rw_partition *p)
                 rw_kv_code("result", rc));
 }
 
-/* A log is not short if the journal had all that its segments have lost. */
+/* A log is not short if the journal had all that its segments have lost. It is short if entries
+ * remain beyond its end, because the journal takes a batch only after all earlier ones. That is
+ * stored at once, before the journal is deleted. */
 static int replay_journal(struct rw_partition *p)
 {
     struct rw_journal_recovery *journal = p->shard->broker->store->journal_recovery;
@@ -114,9 +116,17 @@ static int replay_journal(struct rw_partition *p)
     int rc = rw_journal_recovery_fill(journal, &p->work.log, p->index);
     if (rc == RW_OK)
         rc = rw_journal_recovery_restore(journal, p->work.log, p->index);
-    if (rc == RW_OK && rw_log_end(p->work.log) >= missing_below)
-        rw_log_set_short(p->work.log, false);
-    return rc;
+    if (rc)
+        return rc;
+    struct rw_log *log = p->work.log;
+    if (p->found.has_replicas &&
+        rw_journal_recovery_end(journal, log, p->index) > rw_log_end(log)) {
+        rw_log_set_short(log, true);
+        return rw_log_store_damage(log);
+    }
+    if (rw_log_end(log) >= missing_below)
+        rw_log_set_short(log, false);
+    return RW_OK;
 }
 
 /* Only a warning, because a follower's high watermark may have been ahead of its syncs. */
