@@ -1,6 +1,7 @@
 """Makes the disk of a running node hang, crawl or fail, by strace's injection into system calls."""
 
 import contextlib
+import glob
 import itertools
 import shutil
 import subprocess
@@ -73,7 +74,12 @@ def give_small_disk(server: Server) -> None:
 
 def fill_small_disk(server: Server) -> str:
     """Returns the path of the file that takes all the room."""
-    ballast = f"/proc/{server.process.pid}/root{server.data}/ballast"
+    data = f"/proc/{server.process.pid}/root{server.data}"
+    # The journal is deleted soon after the last write, which would make room again.
+    until(lambda: not glob.glob(data + "/rollway-journal-*"), "the journal stays")
+    ballast = data + "/ballast"
+    server.pause()
     subprocess.run(["dd", "if=/dev/zero", "of=" + ballast, "bs=4K", "count=8192"],
                    capture_output=True)
+    server.resume()
     return ballast
