@@ -7,11 +7,13 @@
  * By that a controller learns that its log has gone back in time (meta/rollback.h).
  *
  * The file has a line for each. Neither is synced, since shard 0 must not wait: what a power cut
- * takes is written again.
+ * takes is written again. A third line has the offset's checksum, because a corrupt digit would
+ * look like a rollback. Earlier releases do not write it.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include "base/crc32c.h"
 #include "base/units.h"
 #include "broker/controller_link/uplink.h"
 #include "log/checkpoint.h"
@@ -19,7 +21,33 @@
 
 #define NAME "rollway-founding"
 
-enum { ID_BYTES = RW_UUID_TEXT_SIZE - 1, OFFSET_DIGITS = 19 };
+enum { ID_BYTES = RW_UUID_TEXT_SIZE - 1, OFFSET_DIGITS = 19, CRC_DIGITS = 8 };
+enum { APPLIED_BYTES = OFFSET_DIGITS + CRC_DIGITS + 3 }; /* with the line ends */
+
+static void format_applied(int64_t offset, char ret_text[APPLIED_BYTES + 1])
+{
+    char digits[OFFSET_DIGITS + 1];
+    (void)snprintf(digits, sizeof(digits), "%0*" PRIu64, OFFSET_DIGITS,
+                   (uint64_t)offset & INT64_MAX);
+    (void)snprintf(ret_text, APPLIED_BYTES + 1, "\n%s\n%0*" PRIx32 "\n", digits, CRC_DIGITS,
+                   rw_crc32c(0, digits, OFFSET_DIGITS));
+}
+
+/* Returns 0 if the offset is missing or corrupt. */
+static int64_t parse_applied(const struct rw_env *env, const char *text, size_t n)
+{
+    char expected[APPLIED_BYTES + 1];
+    int64_t offset;
+    if (n <= OFFSET_DIGITS ||
+        !rw_units_parse_int((struct rw_str){text + 1, OFFSET_DIGITS}, &offset))
+        return 0;
+    format_applied(offset, expected);
+    if (n < APPLIED_BYTES || memcmp(text, expected, APPLIED_BYTES) == 0)
+        return offset;
+    rw_diag(env->diag, RW_WARN, "link",
+            "ignoring the offset in " NAME ", because its checksum is wrong");
+    return 0;
+}
 
 /* False: there is none, or a crash has left only a part of it. */
 static bool read_origin(const struct rw_env *env, const char *path, struct rw_follower *f)
@@ -27,10 +55,8 @@ static bool read_origin(const struct rw_env *env, const char *path, struct rw_fo
     struct rw_buf text = {0};
     const bool is_known = rw_file_load(env, path, &text) == RW_OK && text.n >= ID_BYTES &&
                           rw_uuid_parse((struct rw_str){(char *)text.p, ID_BYTES}, &f->origin);
-    if (!is_known || text.n <= ID_BYTES + OFFSET_DIGITS ||
-        !rw_units_parse_int((struct rw_str){(char *)text.p + ID_BYTES + 1, OFFSET_DIGITS},
-                            &f->applied_before))
-        f->applied_before = 0;
+    f->applied_before =
+        is_known ? parse_applied(env, (char *)text.p + ID_BYTES, text.n - ID_BYTES) : 0;
     rw_buf_deinit(&text);
     return is_known;
 }
@@ -80,11 +106,10 @@ void rw_origin_note_applied(const struct rw_uplink *u)
     const struct rw_env *env = u->zero->env;
     struct rw_file *file = NULL;
     struct rw_path path;
-    char line[OFFSET_DIGITS + sizeof("\n\n")];
+    char line[APPLIED_BYTES + 1];
     if (rw_uuid_is_zero(u->follower.origin) || u->member.stage < RW_STAGE_STARTING)
         return;
-    (void)snprintf(line, sizeof(line), "\n%0*" PRIu64 "\n", OFFSET_DIGITS,
-                   (uint64_t)u->follower.offset & INT64_MAX);
+    format_applied(u->follower.offset, line);
     int rc = rw_path_join(&path, u->config->log_dirs, NAME, NULL);
     if (rc == RW_OK)
         rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE, &file);
