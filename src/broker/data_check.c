@@ -60,7 +60,9 @@ int rw_data_check_owner(const struct rw_env *env, const struct rw_config *config
     else if (differs)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "%s belongs to cluster %s, but cluster.id says %s: to keep its data, "
-                          "correct cluster.id; to join the other cluster, use an empty directory",
+                          "correct cluster.id; to join the other cluster, use an empty directory. "
+                          "If this node ran with the same directory and cluster.id before, "
+                          "correct the corrupt " RW_IDENTITY_FILE " instead",
                           b->log_dirs, identity->cluster_id, b->cluster_id);
     return b->is_controller ? rw_takeover_inspect(env, b, ret_err) : RW_OK;
 }

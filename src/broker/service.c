@@ -190,10 +190,12 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
         return rc;
     }
     atomic_store(&b->store->clocks.are_awaited, config->is_clustered);
-    rw_diag(b->env->diag, RW_INFO, "broker", "data directory is open",
-            rw_kv_str("dir", rw_log_dir_path(b->store->dir)),
-            rw_kv_bool("clean", b->store->was_clean),
-            rw_kv_str("cluster", b->store->identity.cluster_id));
+    char directory[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(b->store->identity.directory_id, directory);
+    rw_diag(
+        b->env->diag, RW_INFO, "broker", "data directory is open",
+        rw_kv_str("dir", rw_log_dir_path(b->store->dir)), rw_kv_bool("clean", b->store->was_clean),
+        rw_kv_str("cluster", b->store->identity.cluster_id), rw_kv_str("directory_id", directory));
     return RW_OK;
 }
 

@@ -33,6 +33,15 @@ static bool property(const char *text, const char *key, char *ret, size_t ret_si
     return false;
 }
 
+static int refuse_corrupt(const char *dir, const char *key, int code, struct rw_err *err)
+{
+    return rw_err_set(err, code,
+                      "%s/" RW_IDENTITY_FILE " has no valid %s: correct the file. It needs the "
+                      "lines version=1, cluster.id=ID, node.id=N and directory.id=ID, with the "
+                      "values that this node logged at its last start",
+                      dir, key);
+}
+
 /* Why a directory whose file has another version than 1 is nobody's to write into. */
 static int refuse_version(const char *dir, const char *version, struct rw_err *err)
 {
@@ -48,8 +57,12 @@ static int refuse_version(const char *dir, const char *version, struct rw_err *e
                           "%s is half of a restore (" RW_IDENTITY_FILE ": version=unfinished): do "
                           "`rollway log restore` again",
                           dir);
+    if (!*version)
+        return refuse_corrupt(dir, "version", RW_E_UNSUPPORTED, err);
     return rw_err_set(err, RW_E_UNSUPPORTED,
-                      "%s/" RW_IDENTITY_FILE " is not a version 1 identity file", dir);
+                      "%s/" RW_IDENTITY_FILE " is not a version 1 identity file: if a newer "
+                      "release wrote it, run that release. Otherwise its version line is corrupt",
+                      dir);
 }
 
 static int parse(const char *dir, const char *text, struct rw_log_dir_identity *ret_identity,
@@ -61,16 +74,15 @@ static int parse(const char *dir, const char *text, struct rw_log_dir_identity *
     id.has_cold_records = strcmp(version, COLD_VERSION) == 0;
     if (strcmp(version, "1") != 0 && !id.has_cold_records)
         return refuse_version(dir, version, err);
-    bool whole = property(text, "cluster.id", id.cluster_id, sizeof(id.cluster_id)) &&
-                 property(text, "node.id", node, sizeof(node));
+    if (!property(text, "cluster.id", id.cluster_id, sizeof(id.cluster_id)))
+        return refuse_corrupt(dir, "cluster.id", RW_E_CORRUPT, err);
     char *end = node;
-    long n = whole ? strtol(node, &end, 10) : -1;
-    if (!whole || *end || end == node || n < 0 || n > INT32_MAX ||
-        (property(text, "directory.id", directory, sizeof(directory)) &&
-         !rw_uuid_parse(rw_str(directory), &id.directory_id)))
-        return rw_err_set(err, RW_E_CORRUPT,
-                          "%s/" RW_IDENTITY_FILE " lacks a cluster.id or node.id, or one is wrong",
-                          dir);
+    const long n = property(text, "node.id", node, sizeof(node)) ? strtol(node, &end, 10) : -1;
+    if (n < 0 || n > INT32_MAX || *end || end == node)
+        return refuse_corrupt(dir, "node.id", RW_E_CORRUPT, err);
+    if (property(text, "directory.id", directory, sizeof(directory)) &&
+        !rw_uuid_parse(rw_str(directory), &id.directory_id))
+        return refuse_corrupt(dir, "directory.id", RW_E_CORRUPT, err);
     id.node_id = (int32_t)n;
     *ret_identity = id;
     return RW_OK;
@@ -101,7 +113,9 @@ int rw_identity_check_node(const char *dir, const struct rw_log_dir_identity *id
     return rw_err_set(ret_err, RW_E_INVAL,
                       "%s belongs to node %" PRId32 ", this is node %" PRId32
                       ": to join a cluster as a new node, use an empty directory; to keep using "
-                      "its data in its own cluster, node.id should be %" PRId32,
+                      "its data in its own cluster, node.id should be %" PRId32
+                      ". If this node ran with the same directory and node.id before, correct "
+                      "the corrupt " RW_IDENTITY_FILE " instead",
                       dir, identity->node_id, node_id, identity->node_id);
 }
 

@@ -121,6 +121,24 @@ def _():
     assert SPARE in rollway("log", "restore", "backup/t-0", "data/t-0", status=8)
 
 
+@scenario("a broker without traffic replaces corrupt checkpoints while it runs")
+def _():
+    make_original()
+    for names in (STARTS, POINTS, MARKS, SUMMARIES), (SPARE,):
+        copy_original()
+        for name in names:
+            damage("data/" + name)
+        with Broker(
+            "log.flush.start.offset.checkpoint.interval.ms=300",
+            "log.flush.offset.checkpoint.interval.ms=300",
+            "replica.high.watermark.checkpoint.interval.ms=300",
+            data="data",
+        ) as b:
+            until(lambda: try_rollway("log", "verify", "data").returncode == 0, f"{names} stay")
+            b.kill()
+        same(KEPT, served("data"))
+
+
 @scenario("verify and backup miss a partition after a kill too")
 def _():
     make_original()

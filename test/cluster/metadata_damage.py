@@ -259,6 +259,49 @@ def _():
     assert c.partitions("t")[0].epoch > epoch, "the leader epoch has gone back"
 
 
+@scenario("a corrupt digit in a broker's applied offset is not taken for a rollback")
+def _():
+    c = Cluster()
+    c.create("t", [(2, 3)])
+    c.write("t", RECORDS)
+    epoch = c.partitions("t")[0].epoch
+    c[1].stop()
+    path = c[1].data + "/rollway-founding"
+    lines = text_of(path).split("\n")
+    lines[1] = lines[1][:15] + "7" + lines[1][16:]
+    write_file(path, "\n".join(lines))
+    c[1].start()
+    c.formed()
+    same(epoch, c.partitions("t")[0].epoch, "the leader epoch")
+    c[1].says("its checksum is wrong")
+
+
+@scenario("a voter with a corrupt meta.properties starts again when the error's advice is followed")
+def _():
+    c = with_topics()
+    node = c[2]
+    path = node.data + "/meta.properties"
+    node.stop()
+    good = text_of(path)
+    for pattern, corrupt, advice in (
+        (r"(?s).+", "", "has no valid version: correct the file"),
+        ("version=1", "version=3", "its version line is corrupt"),
+        ("cluster.id", "clusuer.id", "has no valid cluster.id: correct the file"),
+        ("cluster.id=.", "cluster.id=-", "correct the corrupt meta.properties"),
+        ("node.id=2", "node.id=r", "has no valid node.id: correct the file"),
+        ("node.id=2", "node.id=3", "correct the corrupt meta.properties"),
+        ("directory.id=.", "directory.id=!", "has no valid directory.id: correct the file"),
+    ):
+        write_file(path, re.sub(pattern, corrupt, good))
+        done = node.try_rollway("server", "--config", node.format())
+        assert done.returncode and advice in done.stderr, (corrupt, done)
+    logged = re.search(r'is open" node=(\d+) .* cluster=(\S+) directory_id=(\S+)', node.log())
+    write_file(path, logged.expand(r"version=1\ncluster.id=\2\nnode.id=\1\ndirectory.id=\3\n"))
+    node.start()
+    c.formed()
+    is_repaired(c)
+
+
 @scenario("a broker that runs while the controller is restored stops, and keeps its records")
 def _():
     c = Cluster()
