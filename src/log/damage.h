@@ -39,9 +39,10 @@ bool rw_log_may_checkpoint_lag(const struct rw_log *log);
 bool rw_log_has_lost_epochs(struct rw_log *log);
 
 /* [R] This replica has lost synced records. Opening the log sets the flag if the log ends below its
- * synced mark. Appends do not clear it, because more may be lost than the mark shows. */
+ * synced mark, or is truncated at a batch that a crash does not explain. Appends do not clear it,
+ * because more may be lost than the mark shows. */
 bool rw_log_was_short(struct rw_log *log);
 /* [R] The next flush stores the flag. */
 void rw_log_set_short(struct rw_log *log, bool was_short);
-/* [R] The synced mark, if it was this open that set the flag; otherwise INT64_MAX. */
+/* [R] The synced mark, if it made this open set the flag; otherwise INT64_MAX. */
 int64_t rw_log_missing_below(const struct rw_log *log);

@@ -44,6 +44,7 @@ struct rw_log_open_args {
     int64_t committed;       /* counts only if the log was synced before each acknowledgement */
     int64_t journal_from;    /* the caller can append the batches from this offset on; 0: none */
     int64_t start_offset;    /* from log-start-offset-checkpoint; 0 when unknown */
+    int64_t epochs_below;    /* no batch can have this leader epoch or a later one; 0: unknown */
     struct rw_uuid topic_id; /* zero: keep what partition.metadata says, or have none */
     const char *topic_name;  /* for diagnostics; may be NULL */
 };

@@ -18,11 +18,13 @@
  *
  * A replica's log is cut where its unreadable end begins, also below the synced mark: were it to
  * go on behind a gap, it would claim records that only the other replicas have. recover.c makes an
- * exception if the journal continues after the gap.
+ * exception if the journal continues after the gap. A replica that is cut above the mark reports a
+ * loss, unless a crash explains the batch there.
  */
 #include "log/recover_segment.h"
 
 #include "base/order.h"
+#include "log/damage.h"
 #include "log/evidence.h"
 #include "log/reader_index.h"
 
@@ -46,6 +48,7 @@ struct pass {
     struct rw_range damage; /* since the last intact batch; empty: there is none */
     bool is_next_sure;      /* the damaged batch before has a record for each of its offsets */
     bool lost;              /* the rest of the file can not be read, and is kept */
+    bool is_epoch_denied;   /* of the batch at `good` */
 };
 
 static void begin_damage(struct pass *p, const char *what, uint64_t at)
@@ -193,6 +196,7 @@ static int check_one(struct pass *p)
         rc = judge_bad_batch(p, &is_damaged);
     const bool is_denied = (rc == RW_OK || is_damaged) && has_denied_epoch(p);
     const int is_kept = is_denied ? judge_denied_epoch(p) : 1;
+    p->is_epoch_denied = is_kept == 0 && !is_damaged;
     if (is_kept != 1)
         return is_kept;
     if (is_damaged) {
@@ -405,6 +409,28 @@ int64_t rw_log_synced_mark(const struct rw_log *log, const struct rw_log_open_ar
     return rw_max(rw_max(args->recovery_point, args->synced), rw_ranges_end(&log->manifest.damage));
 }
 
+/* For a segment that is about to be truncated at `good`. */
+static int note_lost_records(const struct pass *p, const struct rw_log_open_args *args)
+{
+    struct rw_log *log = p->log;
+    if (!log->is_replica || !log->resumes || p->next < p->mark || p->next >= p->below)
+        return RW_OK;
+    const int may_be_torn = rw_segment_may_be_torn_at(p->s, p->good);
+    if (may_be_torn < 0)
+        return may_be_torn;
+    const struct rw_truncation_evidence evidence = {.is_epoch_denied = p->is_epoch_denied,
+                                                    .epoch = p->scan.batch.leader_epoch,
+                                                    .epochs_below = args->epochs_below,
+                                                    .may_be_torn = may_be_torn};
+    if (!rw_verdict_is_loss(&evidence))
+        return RW_OK;
+    rw_diag(log->env->diag, RW_WARN, "log",
+            "an invalid batch is not an interrupted write; the replica may lack committed records",
+            rw_kv_str("dir", log->dir), rw_kv_int("offset", p->next));
+    rw_log_set_short(log, true);
+    return rw_log_store_damage(log); /* before the truncation removes the evidence */
+}
+
 int rw_log_recover_segment(struct rw_log *log, struct rw_segment *s, int64_t next_base,
                            const struct rw_log_open_args *args, const struct rw_resume_point *point,
                            int64_t *ret_next, bool *ret_stop)
@@ -439,6 +465,8 @@ int rw_log_recover_segment(struct rw_log *log, struct rw_segment *s, int64_t nex
     } else if (p.good != s->size) {
         bool zeros;
         rc = rw_scan_is_zero(s->file, p.good, s->size, &zeros);
+        if (!rc && !zeros)
+            rc = note_lost_records(&p, args);
         if (rc)
             return rc;
         rw_diag(log->env->diag, zeros ? RW_INFO : RW_WARN, "log",

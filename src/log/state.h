@@ -221,13 +221,15 @@ uint64_t rw_log_unchecked_bytes(struct rw_log *log, struct rw_segment *s, uint64
                                 uint64_t to);
 void rw_log_forget_checked(struct rw_log *log, struct rw_segment *s, uint64_t from, uint64_t to);
 
-/* torn.c. These three return 1 for yes, 0 for no, or the error of a failed read.
+/* torn.c. These four return 1 for yes, 0 for no, or the error of a failed read.
  * Does an intact batch follow the one at which the scan stands, without a gap? */
 RW_MUST int rw_scan_is_continued(const struct rw_scan *scan);
 /* Could that bad batch be a write that has not reached the disk as a whole? */
 RW_MUST int rw_scan_may_be_torn(const struct rw_scan *scan);
 /* The same of any batch in the stretch that the scan has skipped, from this position on. */
 RW_MUST int rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
+/* The same of the batch at this position, whose header may be corrupt. */
+RW_MUST int rw_segment_may_be_torn_at(const struct rw_segment *s, uint64_t at);
 /* The batch at position `from`, which should begin at `offset`, is bad. 1: it is corrupt, and the
  * scan stands before the next intact one. 0: the segment ends at `from`. Otherwise an error. */
 RW_MUST int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint64_t from,

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10 };
+enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10, LENGTH_AT = 8 };
 
 int rw_scan_gather_evidence(const struct rw_scan *scan, struct rw_batch_evidence *e)
 {
@@ -57,10 +57,31 @@ int rw_scan_may_be_torn(const struct rw_scan *scan)
     return rc;
 }
 
+/* Any field of the header may be corrupt. The length is, if an intact batch begins within it. */
+int rw_segment_may_be_torn_at(const struct rw_segment *s, uint64_t at)
+{
+    struct rw_scan scan;
+    uint8_t prefix[RW_BATCH_PREFIX_SIZE];
+    size_t n;
+    int rc = rw_file_read_at(s->file, at, prefix, sizeof(prefix), &n);
+    if (rc || n < sizeof(prefix))
+        return rc ? rc : 1;
+    const uint64_t size = sizeof(prefix) + rw_load_be32(prefix + LENGTH_AT);
+    const uint64_t end = at + (size > RW_BATCH_HEADER_SIZE ? size : RW_BATCH_HEADER_SIZE);
+    rw_scan_init(&scan, s->file, at, s->size, NULL, WALK_BYTES);
+    rc = rw_scan_resync(&scan);
+    scan.at = at;
+    if (rc == 0 || scan.next > end)
+        scan.next = end;
+    if (rc >= 0)
+        rc = scan.next > s->size ? 1 : rw_scan_may_be_torn(&scan);
+    rw_scan_deinit(&scan);
+    return rc;
+}
+
 /* A small write that was lost as a whole leaves zeros in place of its batches. */
 static int ends_in_unwritten_batch(const struct rw_scan *scan, uint64_t from)
 {
-    enum { LENGTH_AT = 8 };
     uint8_t prefix[RW_BATCH_PREFIX_SIZE];
     size_t n;
     for (uint64_t at = from; at + RW_BATCH_HEADER_SIZE <= scan->next;

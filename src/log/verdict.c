@@ -146,3 +146,12 @@ bool rw_verdict_keeps_stretch(const struct rw_stretch_evidence *e)
 {
     return e->offset < e->synced || (e->is_standalone && !e->may_be_torn);
 }
+
+/* A batch of a new epoch is written before the checkpoint. If that counted as a loss, ordinary
+ * crashes would block elections. */
+bool rw_verdict_is_loss(const struct rw_truncation_evidence *e)
+{
+    if (e->is_epoch_denied)
+        return e->epoch < 0 || (e->epochs_below > 0 && e->epoch >= e->epochs_below);
+    return !e->may_be_torn;
+}

@@ -105,3 +105,14 @@ struct rw_stretch_evidence {
 
 /* True: they are corruption, and the log continues after them. False: the log ends before them. */
 bool rw_verdict_keeps_stretch(const struct rw_stretch_evidence *evidence);
+
+/* Of the batch above the synced mark at which recovery truncates a log. */
+struct rw_truncation_evidence {
+    bool is_epoch_denied; /* it is intact, but the epoch checkpoint lacks its epoch */
+    int32_t epoch;        /* that one */
+    int64_t epochs_below; /* see struct rw_log_open_args */
+    bool may_be_torn;     /* a sector may not have been written (torn.c) */
+};
+
+/* True: a crash alone does not explain it, so it and later batches may have been acknowledged. */
+bool rw_verdict_is_loss(const struct rw_truncation_evidence *evidence);

@@ -281,6 +281,37 @@ def _():
     is_whole_everywhere(c, "t", ["early", "synced", "journaled"])
 
 
+@scenario("a replica waits for the others if it truncates a corrupt batch that no checkpoint knows")
+def _():
+    c = Cluster(rollway_recovery_wait_ms=0)
+    flipped = {"offset": 7, "epoch": 14}
+    for topic in flipped:
+        c.create(topic, [(3, 2, 1)])
+        c.write(topic, ["early"])
+    c[1].stop()
+    for topic in flipped:
+        c.write(topic, ["corrupt"])
+    c.write("offset", ["intact"])
+    c[2].kill()
+    c[3].kill()
+    step("a bit flips in the second batch of each log on node 3")
+    for topic, at in flipped.items():
+        path = pathlib.Path(c[3].first_segment(topic))
+        data = bytearray(path.read_bytes())
+        data[12 + int.from_bytes(data[8:12], "big") + at] ^= 1
+        path.write_bytes(data)
+    for pattern in "*-offset-checkpoint", "rollway-journal-*":
+        for path in glob.glob(f"{c[3].data}/{pattern}"):
+            os.remove(path)
+    start(c, c[1], c[3])
+    stays(lambda: all(c.partitions(t)[0].leader == -1 for t in flipped), "a short log leads", 1)
+    for topic in flipped:
+        c[3].says(f"the replica may lack committed records.*{topic}-0 offset=1")
+    start(c, c[2])
+    is_whole_everywhere(c, "offset", ["early", "corrupt", "intact"])
+    is_whole_everywhere(c, "epoch", ["early", "corrupt"])
+
+
 @scenario("a replica that ends before its stored high watermark logs a warning")
 def _():
     c = Cluster()

@@ -8,6 +8,7 @@
  */
 #include "broker/partition/partitions_private.h"
 
+#include "base/order.h"
 #include "config/threads.h"
 #include "log/tiered.h"
 #include "broker/metrics/metrics.h"
@@ -182,6 +183,7 @@ static void begin_open(struct rw_partition *p)
 {
     p->found.is_traced = false;
     p->work.config = p->config.log;
+    p->work.leader_epoch = (int32_t)rw_max(p->work.leader_epoch, p->part.leader_epoch);
     p->work.retention_now_ms = p->work.code == RW_E_FULL && !rw_partition_uses_bucket(p)
                                    ? rw_clocks_now(p->shard).passed_ms
                                    : -1;

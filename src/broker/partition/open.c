@@ -160,6 +160,7 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
         .synced = p->found.is_new ? 0 : p->found.recovery_point,
         .committed = p->found.is_new ? 0 : committed_in_files(p),
         .start_offset = p->found.is_new ? 0 : p->found.start,
+        .epochs_below = (int64_t)p->work.leader_epoch + 1,
         .is_replica = p->found.has_replicas,
         .resumes = true,
         .was_short = p->work.has_former, /* a crash may have come before the new log's manifest */

@@ -506,10 +506,12 @@ static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
 {
     (void)state;
     struct log_test t;
+    char path[128];
     const struct rw_log_open_args args = {.is_replica = true, .recovery_point = END - RECORDS};
     for (int synced = END - RECORDS; synced <= END; synced += RECORDS) {
         fill(&t, END);
-        flip(&t, END - RECORDS, OFFSET_AT, 4);
+        log_test_file(&t, "00000000000000000012.log", path, sizeof(path));
+        rw_sim_disk_shorten(t.disk, path, (uint64_t)t.config.segment_bytes - 1);
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = synced});
         assert_int_equal(rw_log_end(t.log), END - RECORDS);
         log_test_close(&t, false);
