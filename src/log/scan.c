@@ -418,12 +418,11 @@ static bool would_end_file(const struct rw_scan *s)
 
 /* RW_OK: an intact batch starts there, and is the next one. It needs no confirmation if its offset
  * is the expected one, and then a wrong one behind it does not count against it. */
-static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expected)
+static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expected, bool is_too_low)
 {
     const uint8_t *p;
     s->next = at;
     const bool contiguous = s->contiguous;
-    const int64_t lowest = s->offset;
     s->placed = true;
     s->contiguous = s->has_batch = false; /* the damage is a gap */
     if (is_expected)
@@ -434,9 +433,8 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
         return rc ? rc : RW_E_SHORT;
     rc = rw_scan_check(s, &p);
     s->has_batch = false;
-    /* Among gaps any offset may be true, but one that leaves none to the damage is suspect. */
     if (!rc && !is_expected &&
-        (contiguous || offset == lowest || at == s->doubted_at || would_end_file(s)))
+        (contiguous || is_too_low || at == s->doubted_at || would_end_file(s)))
         rc = confirm_offset(s, at, &s->batch);
     if (rc)
         return rc;
@@ -451,12 +449,13 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
 struct trail {
     uint64_t at;
     int64_t by_delta, by_count;
-    uint32_t length; /* the field that has led to `at` */
+    int64_t at_least; /* by the smaller of the two in each header */
+    uint32_t length;  /* the field that has led to `at` */
 };
 
 static struct trail trail_from(uint64_t at, int64_t offset)
 {
-    return (struct trail){at, offset, offset, 0};
+    return (struct trail){at, offset, offset, offset, 0};
 }
 
 enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23, AT_COUNT = 57 };
@@ -476,8 +475,11 @@ static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
     t->at = at + RW_BATCH_PREFIX_SIZE + t->length;
     if (rw_max(t->by_delta, t->by_count) >= INT64_MAX - UINT32_MAX - 1)
         return;
-    t->by_delta += (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
-    t->by_count += rw_max(rw_load_be32(p + AT_COUNT), 1); /* an empty batch has an offset too */
+    const int64_t span = (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
+    const int64_t count = rw_max(rw_load_be32(p + AT_COUNT), 1); /* an empty batch has one too */
+    t->by_delta += span;
+    t->by_count += count;
+    t->at_least += rw_min(span, count);
 }
 
 static bool is_expected_by(const struct trail *t, int64_t offset)
@@ -549,11 +551,13 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
     const bool is_refuted =
         at == t->at && s->contiguous && t->by_delta == t->by_count && !is_expected;
     const bool is_candidate = plausible(s, p) && !is_refuted;
+    /* Among gaps any offset may be true, but one that leaves too few to the damage is suspect. */
+    const bool is_too_low = offset == s->offset || (at == t->at && offset < t->at_least);
     if (is_candidate && is_expected && (rc = correct_trail(s, t, at, offset)) != RW_OK)
         return rc;
     if (at == t->at && (is_expected || looks_like_header(s, at, p))) /* else a length was wrong */
         follow_trail(t, at, p);
-    rc = is_candidate ? try_at(s, at, offset, is_expected) : RW_E_CORRUPT;
+    rc = is_candidate ? try_at(s, at, offset, is_expected, is_too_low) : RW_E_CORRUPT;
     return rc == RW_OK ? 1 : rc == RW_E_CORRUPT || rc == RW_E_SHORT ? 0 : rc;
 }
 

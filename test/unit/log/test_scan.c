@@ -111,10 +111,38 @@ static void the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch(v
     rw_buf_deinit(&c.bytes);
 }
 
+/* Compaction has left batches at 0, 17 and 30. The first is corrupt, and 17 has turned into 1. */
+static void an_offset_among_the_records_of_a_corrupt_batch_is_not_believed(void **state)
+{
+    (void)state;
+    enum { VALUE_AT = 70 };
+    const int64_t offsets[] = {0, 1, 30};
+    struct counting c = {.file = {.ops = &counting_ops}};
+    struct rw_scan scan;
+    const uint8_t *bytes;
+    bool skipped = false;
+    for (size_t i = 0; i < 3; i++) {
+        struct rw_buf batch = {0};
+        log_test_batch(&batch, 2, 1000, 10);
+        rw_batch_set_base_offset(batch.p, offsets[i]);
+        rw_buf_add(&c.bytes, batch.p, batch.n);
+        rw_buf_deinit(&batch);
+    }
+    c.bytes.p[VALUE_AT] ^= 1;
+    rw_scan_init(&scan, &c.file, 0, c.bytes.n, NULL, CHUNK);
+    rw_scan_expect(&scan, 0, 40, false);
+    assert_int_equal(rw_scan_next_intact(&scan, &bytes, &skipped), 1);
+    assert_true(skipped);
+    assert_int_equal(scan.batch.base_offset, 30);
+    rw_scan_deinit(&scan);
+    rw_buf_deinit(&c.bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(headers_of_large_batches_only), cmocka_unit_test(small_batches_together),
-        cmocka_unit_test(the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch)};
+        cmocka_unit_test(the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch),
+        cmocka_unit_test(an_offset_among_the_records_of_a_corrupt_batch_is_not_believed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
