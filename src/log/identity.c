@@ -50,7 +50,8 @@ static int refuse_version(const char *dir, const char *version, struct rw_err *e
             err, RW_E_UNSUPPORTED,
             "%s is the data directory of an Apache Kafka with ZooKeeper (" RW_IDENTITY_FILE
             ": version=0): nothing was changed. Migrate that Kafka to KRaft first, or read "
-            "its logs in a copy without " RW_IDENTITY_FILE,
+            "its logs in a copy without " RW_IDENTITY_FILE ". If this node ran with the directory "
+            "before, its version line is corrupt: write version=1",
             dir);
     if (strcmp(version, "unfinished") == 0)
         return rw_err_set(err, RW_E_UNSUPPORTED,
@@ -61,7 +62,8 @@ static int refuse_version(const char *dir, const char *version, struct rw_err *e
         return refuse_corrupt(dir, "version", RW_E_UNSUPPORTED, err);
     return rw_err_set(err, RW_E_UNSUPPORTED,
                       "%s/" RW_IDENTITY_FILE " is not a version 1 identity file: if a newer "
-                      "release wrote it, run that release. Otherwise its version line is corrupt",
+                      "release wrote it, run that release. Otherwise its version line is corrupt: "
+                      "write version=1",
                       dir);
 }
 

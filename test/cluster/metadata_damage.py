@@ -286,6 +286,8 @@ def _():
     for pattern, corrupt, advice in (
         (r"(?s).+", "", "has no valid version: correct the file"),
         ("version=1", "version=3", "its version line is corrupt"),
+        ("version=1", "version=0", "its version line is corrupt"),
+        ("directory.id", "dhrectory.id", "meta.properties lacks the directory.id"),
         ("cluster.id", "clusuer.id", "has no valid cluster.id: correct the file"),
         ("cluster.id=.", "cluster.id=-", "correct the corrupt meta.properties"),
         ("node.id=2", "node.id=r", "has no valid node.id: correct the file"),

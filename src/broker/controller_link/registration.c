@@ -140,10 +140,12 @@ void rw_registration_refused(struct rw_uplink *u, int16_t error)
     if (error == RW_KERR_INCONSISTENT_CLUSTER_ID)
         rw_uplink_fail_as_stranger(u);
     if (error == RW_KERR_INVALID_REGISTRATION)
-        rw_uplink_fail(u, RW_E_INVAL,
-                       "the controller calls this registration invalid: is %s a copy of another "
-                       "broker's directory? Each needs its own",
-                       u->config->log_dirs);
+        rw_uplink_fail(
+            u, RW_E_INVAL,
+            "the controller calls this registration invalid: is %s a copy of another "
+            "broker's directory? Each needs its own. Otherwise its meta.properties lacks "
+            "the directory.id that this node logged at its last successful start",
+            u->config->log_dirs);
     if (error == RW_KERR_UNSUPPORTED_VERSION)
         fail_for_features(u);
     if (error == RW_KERR_NOT_CONTROLLER || now - m->refused_since_us < patience_us(u))
