@@ -9,6 +9,7 @@
 #include "log/evidence.h"
 
 #include <string.h>
+#include "base/crc32c.h"
 
 enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10, LENGTH_AT = 8 };
 
@@ -57,26 +58,52 @@ int rw_scan_may_be_torn(const struct rw_scan *scan)
     return rc;
 }
 
-/* Any field of the header may be corrupt. The length is, if an intact batch begins within it. */
+/* 1: the batch at `at` has the right CRC if it ends at `end`. */
+static int has_crc_up_to(struct rw_file *file, uint64_t at, uint64_t end)
+{
+    enum { CRC_AT = 17 };
+    uint8_t stored[sizeof(uint32_t)], chunk[8 << 10];
+    uint32_t crc = 0;
+    size_t n;
+    int rc = rw_file_read_at(file, at + CRC_AT, stored, sizeof(stored), &n);
+    for (at += CRC_AT + sizeof(stored); !rc && n > 0 && at < end; at += n) {
+        rc = rw_file_read_at(file, at, chunk, end - at < sizeof(chunk) ? end - at : sizeof(chunk),
+                             &n);
+        crc = rc ? crc : rw_crc32c(crc, chunk, n);
+    }
+    return rc ? rc : at == end && crc == rw_load_be32(stored);
+}
+
+/* 1: the batch is intact if one bit of its length is cleared. */
+static int has_flipped_length(const struct rw_segment *s, uint64_t at, uint32_t length)
+{
+    int rc = 0;
+    for (uint32_t bit = 1; bit != 0 && rc == 0; bit <<= 1) {
+        const uint64_t size = RW_BATCH_PREFIX_SIZE + (uint64_t)(length ^ bit);
+        if ((length & bit) && size >= RW_BATCH_HEADER_SIZE && at + size <= s->size)
+            rc = has_crc_up_to(s->file, at, at + size);
+    }
+    return rc;
+}
+
+/* Any field of the header may be corrupt. A torn write can only make the length smaller. */
 int rw_segment_may_be_torn_at(const struct rw_segment *s, uint64_t at)
 {
-    struct rw_scan scan;
     uint8_t prefix[RW_BATCH_PREFIX_SIZE];
     size_t n;
     int rc = rw_file_read_at(s->file, at, prefix, sizeof(prefix), &n);
     if (rc || n < sizeof(prefix))
         return rc ? rc : 1;
-    const uint64_t size = sizeof(prefix) + rw_load_be32(prefix + LENGTH_AT);
-    const uint64_t end = at + (size > RW_BATCH_HEADER_SIZE ? size : RW_BATCH_HEADER_SIZE);
-    rw_scan_init(&scan, s->file, at, s->size, NULL, WALK_BYTES);
-    rc = rw_scan_resync(&scan);
-    scan.at = at;
-    if (rc == 0 || scan.next > end)
-        scan.next = end;
-    if (rc >= 0)
-        rc = scan.next > s->size ? 1 : rw_scan_may_be_torn(&scan);
-    rw_scan_deinit(&scan);
-    return rc;
+    const uint32_t length = rw_load_be32(prefix + LENGTH_AT);
+    rc = length > RW_SCAN_BATCH_MAX ? 1 : has_flipped_length(s, at, length);
+    if (rc)
+        return rc < 0 ? rc : 0;
+    const uint64_t size = sizeof(prefix) + length;
+    const struct rw_scan batch = {
+        .file = s->file,
+        .at = at,
+        .next = at + (size > RW_BATCH_HEADER_SIZE ? size : RW_BATCH_HEADER_SIZE)};
+    return batch.next > s->size ? 1 : rw_scan_may_be_torn(&batch);
 }
 
 /* A small write that was lost as a whole leaves zeros in place of its batches. */

@@ -284,7 +284,7 @@ def _():
 @scenario("a replica waits for the others if it truncates a corrupt batch that no checkpoint knows")
 def _():
     c = Cluster(rollway_recovery_wait_ms=0)
-    flipped = {"offset": 7, "epoch": 14}
+    flipped = {"offset": 7, "length": 10, "epoch": 14}
     for topic in flipped:
         c.create(topic, [(3, 2, 1)])
         c.write(topic, ["early"])
@@ -309,7 +309,8 @@ def _():
         c[3].says(f"the replica may lack committed records.*{topic}-0 offset=1")
     start(c, c[2])
     is_whole_everywhere(c, "offset", ["early", "corrupt", "intact"])
-    is_whole_everywhere(c, "epoch", ["early", "corrupt"])
+    for topic in "length", "epoch":
+        is_whole_everywhere(c, topic, ["early", "corrupt"])
 
 
 @scenario("a replica that ends before its stored high watermark logs a warning")

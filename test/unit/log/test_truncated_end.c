@@ -3,7 +3,7 @@
 
 #include "log/damage.h"
 
-enum { LAST = END - RECORDS, BEFORE_LAST = LAST - RECORDS, VALUE_AT = 70, HIGH_LENGTH_AT = 9 };
+enum { LAST = END - RECORDS, BEFORE_LAST = LAST - RECORDS, VALUE_AT = 70 };
 
 static const struct rw_log_open_args REPLICA = {
     .is_replica = true, .recovery_point = SECOND_BASE, .epochs_below = 4};
@@ -21,27 +21,29 @@ static void assert_loss(struct log_test *t, int64_t end)
     log_test_deinit(t);
 }
 
+static void any_flipped_bit_in_the_last_batch_is_a_loss(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (uint64_t bit = 0; bit < 8 * VALUE_AT; bit++) {
+        const uint8_t mask = (uint8_t)(1 << bit % 8);
+        if (bit / 8 == EPOCH_AT && mask < REPLICA.epochs_below)
+            continue; /* it passes for a new epoch */
+        fill(&t, END);
+        flip(&t, LAST, bit / 8, mask);
+        assert_loss(&t, LAST);
+    }
+}
+
 static void a_corrupt_header_before_an_intact_batch_is_a_loss(void **state)
 {
     (void)state;
-    const uint64_t fields[] = {OFFSET_AT, LENGTH_AT, HIGH_LENGTH_AT, MAGIC_AT};
+    const uint64_t fields[] = {OFFSET_AT, LENGTH_AT, LENGTH_AT - 2, MAGIC_AT};
     struct log_test t;
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
         fill(&t, END);
         flip(&t, BEFORE_LAST, fields[i], 4);
         assert_loss(&t, BEFORE_LAST);
-    }
-}
-
-static void a_corrupt_last_batch_is_a_loss(void **state)
-{
-    (void)state;
-    const uint64_t fields[] = {OFFSET_AT, EPOCH_AT, MAGIC_AT, VALUE_AT};
-    struct log_test t;
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
-        fill(&t, END);
-        flip(&t, LAST, fields[i], 4);
-        assert_loss(&t, LAST);
     }
 }
 
@@ -105,7 +107,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_corrupt_header_before_an_intact_batch_is_a_loss),
-        cmocka_unit_test(a_corrupt_last_batch_is_a_loss),
+        cmocka_unit_test(any_flipped_bit_in_the_last_batch_is_a_loss),
         cmocka_unit_test(an_unsynced_batch_of_a_new_epoch_is_no_loss),
         cmocka_unit_test(an_interrupted_write_is_no_loss),
         cmocka_unit_test(a_power_cut_alone_is_no_loss),
