@@ -60,7 +60,8 @@ int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s, const struct 
     const bool is_listed = log->segments[rw_log_segment_at(log, s->base)] == s;
     const int32_t epoch = true_epoch(log, b);
     rw_log_unlock(log);
-    if (is_listed && epoch >= 0 && epoch != b->leader_epoch) {
+    const bool is_wrong = is_listed && epoch >= 0 && epoch != b->leader_epoch;
+    if (is_wrong) {
         rw_store_be32(bytes, (uint32_t)epoch);
         rc = rw_file_write_at(s->file, scan->at + EPOCH_AT, bytes, sizeof(bytes));
         if (!rc && (rc = s->file->ops->sync_data(s->file)) != RW_OK)
@@ -71,6 +72,7 @@ int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s, const struct 
                 rw_kv_code("result", rc));
     }
     rw_log_lock(log);
+    s->corrected_epochs += is_wrong && !rc;
     rw_log_give_token(log);
     rw_log_unlock(log);
     return rc ? RW_E_IO : RW_OK;

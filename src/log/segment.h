@@ -48,6 +48,7 @@ struct rw_segment {
     bool is_swap;      /* read-only: the file is N.log.swap, and the index files are not its own */
     int64_t found_end; /* where the open found its last batch to end */
     struct rw_checked checked; /* [L] */
+    uint64_t corrected_epochs; /* [L] counts those written to the file */
     atomic_bool unsent;        /* see unsent.h */
     atomic_bool mending;       /* somebody makes the indexes again */
 

@@ -15,6 +15,14 @@ static int64_t base_of(const struct rw_splice *splice)
     return splice->is_tail ? splice->damage.from : splice->segment->base;
 }
 
+static uint64_t corrected_epochs(struct rw_log *log, const struct rw_segment *s)
+{
+    rw_log_lock(log);
+    const uint64_t n = s->corrected_epochs;
+    rw_log_unlock(log);
+    return n;
+}
+
 int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_splice **ret_splice)
 {
     struct rw_path path;
@@ -29,6 +37,7 @@ int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_spli
     *splice = (struct rw_splice){.segment = s->segment,
                                  .from = s->at,
                                  .to = s->at + s->damage_bytes,
+                                 .corrected_epochs = corrected_epochs(log, s->segment),
                                  .damage = {s->offset, s->damage_below},
                                  .next = s->offset,
                                  .is_tail = is_tail,
@@ -154,7 +163,8 @@ int rw_splice_install(struct rw_log *log, const struct rw_splice *splice)
 {
     struct rw_vfs *vfs = log->env->vfs;
     struct rw_path path;
-    if (log->segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment)
+    if (log->segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment ||
+        corrected_epochs(log, splice->segment) != splice->corrected_epochs)
         return RW_E_AGAIN;
     int rc = splice->has_gaps ? rw_log_admit_gaps_durably(log, splice->damage.below) : RW_OK;
     if (!rc) /* else a later tombstone would expire without taking the new batches' values along */

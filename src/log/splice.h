@@ -11,6 +11,7 @@
 struct rw_splice {
     struct rw_segment *segment; /* held; sealed */
     uint64_t from, to;          /* its damaged bytes */
+    uint64_t corrected_epochs;  /* its count before it was copied */
     struct rw_range damage;
     int64_t next; /* the offset that is to be added next */
     bool is_tail; /* no intact batch follows in the segment */
@@ -40,7 +41,7 @@ static inline bool rw_splice_is_usable(const struct rw_splice *splice)
 /* [R] Completes and syncs the file. */
 RW_MUST int rw_splice_finish(struct rw_log *log, struct rw_splice *splice);
 /* [W] For a log that nobody reads meanwhile, and that is opened again next. RW_E_AGAIN: the segment
- * has left it. */
+ * has left it, or a reader has corrected an epoch that the copy may lack. */
 RW_MUST int rw_splice_install(struct rw_log *log, const struct rw_splice *splice);
 /* Removes the file unless it was installed. splice may be NULL. */
 void rw_splice_free(struct rw_splice *splice);

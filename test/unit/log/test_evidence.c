@@ -434,6 +434,34 @@ static void repair_last_header(struct log_test *t, uint64_t cut_at)
     rw_buf_deinit(&batch);
 }
 
+static void a_splice_does_not_undo_the_correction_of_an_epoch(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_scrub scrub = {0};
+    struct rw_buf batch = {0};
+    struct rw_splice *splice = NULL;
+    struct rw_log_range range;
+    fill(&t, END);
+    flip(&t, SECOND_BASE - RECORDS, OFFSET_AT, 0x20);
+    open_log(&t, all_synced);
+    find_bad_header(&t, &scrub, &batch);
+    flip(&t, 0, EPOCH_AT, 0x40);
+    assert_int_equal(rw_splice_begin(t.log, &scrub, &splice), RW_OK);
+    rw_splice_make_atomic(splice);
+    assert_int_equal(rw_splice_add(t.log, splice, rw_slice(batch.p, batch.n)), RW_OK);
+    assert_int_equal(rw_splice_finish(t.log, splice), RW_OK);
+    assert_int_equal(rw_log_read(t.log, 0, END, 1, true, &range), RW_OK);
+    rw_log_range_release(&range);
+    assert_int_equal(rw_log_mend(&t.log, splice), RW_E_AGAIN);
+    rw_splice_free(splice);
+    rw_scrub_deinit(&scrub);
+    rw_buf_deinit(&batch);
+    repair_last_header(&t, 0);
+    assert_false(scrub_finds_damage(&t));
+    log_test_deinit(&t);
+}
+
 static void repairing_a_header_never_removes_the_only_copy(void **state)
 {
     (void)state;
@@ -918,6 +946,7 @@ int main(void)
         cmocka_unit_test(restarts_without_the_first_segment_keep_the_first_snapshot),
         cmocka_unit_test(records_before_a_skipped_batch_are_not_compacted),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
+        cmocka_unit_test(a_splice_does_not_undo_the_correction_of_an_epoch),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
         cmocka_unit_test(a_stray_duplicate_is_not_given_the_offset_of_the_next_batch),
         cmocka_unit_test(a_replica_rebuilds_no_header_whose_epoch_would_stay_corrupt),
