@@ -449,7 +449,7 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
 struct trail {
     uint64_t at;
     int64_t by_delta, by_count;
-    int64_t at_least; /* by the smaller of the two in each header */
+    int64_t at_least; /* if each of their last offsets has a flipped bit */
     uint32_t length;  /* the field that has led to `at` */
 };
 
@@ -468,6 +468,16 @@ static bool looks_like_header(const struct rw_scan *s, uint64_t at, const uint8_
             rw_load_be32(p + AT_COUNT) - 1 == rw_load_be32(p + AT_LAST_OFFSET_DELTA));
 }
 
+/* The fewest offsets that a batch can have had before one bit of its last offset delta flipped. */
+static int64_t least_span(uint32_t delta, int64_t count)
+{
+    int64_t least = (int64_t)delta + 1;
+    for (uint32_t bit = 1; bit != 0; bit <<= 1)
+        if ((int64_t)(delta & ~bit) + 1 >= count)
+            least = rw_min(least, (int64_t)(delta & ~bit) + 1);
+    return least;
+}
+
 /* p: the header at `at`, which is the next of the trail. */
 static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
 {
@@ -475,11 +485,11 @@ static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
     t->at = at + RW_BATCH_PREFIX_SIZE + t->length;
     if (rw_max(t->by_delta, t->by_count) >= INT64_MAX - UINT32_MAX - 1)
         return;
-    const int64_t span = (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
+    const uint32_t delta = rw_load_be32(p + AT_LAST_OFFSET_DELTA);
     const int64_t count = rw_max(rw_load_be32(p + AT_COUNT), 1); /* an empty batch has one too */
-    t->by_delta += span;
+    t->by_delta += (int64_t)delta + 1;
     t->by_count += count;
-    t->at_least += rw_min(span, count);
+    t->at_least += least_span(delta, count);
 }
 
 static bool is_expected_by(const struct trail *t, int64_t offset)
@@ -537,6 +547,21 @@ static int has_expected_offset(struct rw_scan *s, const struct trail *t, uint64_
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }
 
+/* Among gaps, the batch at `at` claims offsets of the corrupt ones before it. Its own offset is
+ * suspect if one flipped bit would put it between them and the next batch. */
+static int overlaps_trail(struct rw_scan *s, const struct trail *t, uint64_t at, bool *ret_overlaps)
+{
+    struct rw_batch b, next;
+    *ret_overlaps = false;
+    int rc = s->contiguous || at != t->at ? RW_E_CORRUPT : peek_header(s, at, &b);
+    if (!rc && b.base_offset < t->at_least) {
+        rc = peek_header(s, at + rw_batch_size(&b), &next);
+        const int64_t below = rc ? s->below : rw_min(next.base_offset, s->below);
+        *ret_overlaps = would_fit(&b, t->at_least, below);
+    }
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
 /* Looks at one position behind damage. 1: the scan stands before an intact batch there. */
 static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
 {
@@ -545,14 +570,16 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
     if (rc || (rc = correct_length(s, t, at, p)) != RW_OK)
         return rc;
     const int64_t offset = (int64_t)rw_load_be64(p);
-    bool is_expected;
-    if ((rc = has_expected_offset(s, t, at, offset, &is_expected)) != RW_OK)
+    bool is_expected, overlaps;
+    if ((rc = has_expected_offset(s, t, at, offset, &is_expected)) != RW_OK ||
+        (rc = overlaps_trail(s, t, at, &overlaps)) != RW_OK)
         return rc;
+    is_expected &= !overlaps;
     const bool is_refuted =
         at == t->at && s->contiguous && t->by_delta == t->by_count && !is_expected;
     const bool is_candidate = plausible(s, p) && !is_refuted;
     /* Among gaps any offset may be true, but one that leaves too few to the damage is suspect. */
-    const bool is_too_low = offset == s->offset || (at == t->at && offset < t->at_least);
+    const bool is_too_low = offset == s->offset || overlaps;
     if (is_candidate && is_expected && (rc = correct_trail(s, t, at, offset)) != RW_OK)
         return rc;
     if (at == t->at && (is_expected || looks_like_header(s, at, p))) /* else a length was wrong */

@@ -111,12 +111,12 @@ static void the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch(v
     rw_buf_deinit(&c.bytes);
 }
 
-/* Compaction has left batches at 0, 17 and 30. The first is corrupt, and 17 has turned into 1. */
-static void an_offset_among_the_records_of_a_corrupt_batch_is_not_believed(void **state)
+/* Three batches of two records, at 0, `second` and 30. The header of the first is changed to these
+ * values, and its CRC is wrong. Returns the offset of the first batch that the scan accepts. */
+static int64_t offset_after_corruption(uint32_t last_offset_delta, uint32_t count, int64_t second)
 {
-    (void)state;
-    enum { VALUE_AT = 70 };
-    const int64_t offsets[] = {0, 1, 30};
+    enum { DELTA_AT = 23, COUNT_AT = 57, VALUE_AT = 70 };
+    const int64_t offsets[] = {0, second, 30};
     struct counting c = {.file = {.ops = &counting_ops}};
     struct rw_scan scan;
     const uint8_t *bytes;
@@ -128,14 +128,31 @@ static void an_offset_among_the_records_of_a_corrupt_batch_is_not_believed(void 
         rw_buf_add(&c.bytes, batch.p, batch.n);
         rw_buf_deinit(&batch);
     }
+    rw_store_be32(c.bytes.p + DELTA_AT, last_offset_delta);
+    rw_store_be32(c.bytes.p + COUNT_AT, count);
     c.bytes.p[VALUE_AT] ^= 1;
     rw_scan_init(&scan, &c.file, 0, c.bytes.n, NULL, CHUNK);
     rw_scan_expect(&scan, 0, 40, false);
     assert_int_equal(rw_scan_next_intact(&scan, &bytes, &skipped), 1);
     assert_true(skipped);
-    assert_int_equal(scan.batch.base_offset, 30);
+    const int64_t offset = scan.batch.base_offset;
     rw_scan_deinit(&scan);
     rw_buf_deinit(&c.bytes);
+    return offset;
+}
+
+static void an_offset_within_a_corrupt_batch_is_not_believed(void **state)
+{
+    (void)state;
+    assert_int_equal(offset_after_corruption(1, 2, 17 ^ 16), 30);
+    assert_int_equal(offset_after_corruption(3, 1, 5 ^ 4), 30); /* compaction has left one record */
+}
+
+static void a_corrupt_last_offset_delta_does_not_cost_the_next_batch(void **state)
+{
+    (void)state;
+    assert_int_equal(offset_after_corruption(1 ^ 8, 2, 5), 5);
+    assert_int_equal(offset_after_corruption(0x5a5a, 2, 5), 5);
 }
 
 int main(void)
@@ -143,6 +160,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(headers_of_large_batches_only), cmocka_unit_test(small_batches_together),
         cmocka_unit_test(the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch),
-        cmocka_unit_test(an_offset_among_the_records_of_a_corrupt_batch_is_not_believed)};
+        cmocka_unit_test(an_offset_within_a_corrupt_batch_is_not_believed),
+        cmocka_unit_test(a_corrupt_last_offset_delta_does_not_cost_the_next_batch)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
