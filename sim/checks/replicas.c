@@ -558,6 +558,18 @@ void __wrap_rw_partition_remove(struct rw_partition *p)
     __real_rw_partition_remove(p);
 }
 
+/* It may also commit in the turn in which its log fails. */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's names */
+__typeof__(rw_partition_failed) __real_rw_partition_failed, __wrap_rw_partition_failed;
+
+void __wrap_rw_partition_failed(struct rw_partition *p, int code)
+{
+    const struct rw_sim_history *h = rw_sim_history_known(p->topic_id, p->index);
+    if (h && p->log && !p->part.offline && p->part.high_watermark > h->end)
+        check_leader_now(p);
+    __real_rw_partition_failed(p, code);
+}
+
 /* A stopping shard can still commit. The history must see those records before compaction does. */
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's names */
 __typeof__(rw_cleaner_task_start) __real_rw_cleaner_task_start, __wrap_rw_cleaner_task_start;
