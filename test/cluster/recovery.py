@@ -855,6 +855,26 @@ def _():
         assert not re.search("cut a log|began a log", c[2].log()), "it had taken the other batch"
 
 
+@scenario("an in-sync follower keeps an idle log open until a slow response is repeated")
+def _():
+    def delay_records(response):
+        if b"delayed" in response:
+            sent.append(response)
+            time.sleep(0.6 if len(sent) < 4 else 0)
+        return response
+
+    c, sent = Cluster(rollway_log_idle_ms=200, rollway_scrub_bytes_per_second=0), []
+    with Relay(c[1].listens["INNER"], lambda request: request) as relay:
+        relay.change_response = delay_records
+        c[1].stop()
+        c[1].advertises["INNER"] = relay.port
+        start(c, c[1])
+        c.create("t", [(1, 2)])
+        c.write("t", ["first"])
+        c.write("t", ["delayed"])
+        assert len(sent) <= 2, f"the batch was sent {len(sent)} times"
+
+
 @scenario("a replica whose epoch checkpoint is outdated does not blame its leader")
 def _():
     names = ["t-0/leader-epoch-checkpoint", "t-0/.rollway-manifest"]

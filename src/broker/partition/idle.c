@@ -82,12 +82,12 @@ static void close_some(struct rw_partitions *ps)
     }
 }
 
-/* Such a log gives way only to other logs. An open transaction gets its marker. A replica that
- * catches up drops an answer that finds its log closed, and on a slow link each one might. */
+/* Such a log gives way only to other logs. An open transaction gets its marker. A follower drops
+ * a response that finds its log closed, and on a slow link each one might. */
 static bool expects_records(const struct rw_partition *p)
 {
     return rw_log_first_txn(p->log) >= 0 ||
-           (p->part.role == RW_PART_FOLLOWER && p->part.is_outside);
+           (p->part.role == RW_PART_FOLLOWER && (p->part.is_outside || p->has_dropped_records));
 }
 
 /* Who was not used since the last time is closed; the others are asked again the next time. */

@@ -80,6 +80,7 @@ struct rw_partition {
     int64_t synced_to;           /* end offset when the last sync was asked for */
     unsigned held;               /* jobs that read the log */
     bool used;                   /* the log was, since idle.c looked the last time */
+    bool has_dropped_records;    /* the leader's last response had some, and the log was closed */
     int32_t descriptors;         /* that it has, as they were counted */
 
     /* Who waits; all but `appends` are struct rw_waiter. */

@@ -377,6 +377,7 @@ static void take_records(struct rw_replica *r, const struct rw_fetch_response_pa
 {
     struct rw_partition *p = r->partition;
     const int64_t old_end = p->part.end;
+    p->has_dropped_records = row->records.n > 0 && !p->log;
     rw_tier_keep_log(p);
     rw_partition_trouble_end(p, RW_TROUBLE_CUT_REFUSED);
     /* A fetch of a connection that was given up can arrive late, and put an older end in the place
