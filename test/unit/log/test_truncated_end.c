@@ -25,7 +25,7 @@ static void any_flipped_bit_in_the_last_batch_is_a_loss(void **state)
 {
     (void)state;
     struct log_test t;
-    for (uint64_t bit = 0; bit < 8 * VALUE_AT; bit++) {
+    for (uint64_t bit = 0; bit < 8 * (uint64_t)VALUE_AT; bit++) {
         const uint8_t mask = (uint8_t)(1 << bit % 8);
         if (bit / 8 == EPOCH_AT && mask < REPLICA.epochs_below)
             continue; /* it passes for a new epoch */
