@@ -38,7 +38,7 @@ from kwire import crc32c
 
 SINCE_0_3_0 = ("state/power-cut", "cluster/static-killed", "cluster/grown-clean", "cluster/secure")
 SINCE_0_4_0 = (*SINCE_0_3_0, "cluster/commands")
-NOT_RECORDED = {"0.3.0": SINCE_0_3_0, "0.4.0": SINCE_0_4_0, "0.5.0": SINCE_0_4_0}
+NOT_RECORDED = {"0.3.0": SINCE_0_3_0, **dict.fromkeys(("0.4.0", "0.5.0", "0.6.0"), SINCE_0_4_0)}
 outcomes: list[bool] = []
 
 

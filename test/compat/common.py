@@ -19,6 +19,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
 from ports import free_port  # noqa: E402
 
+PYTHON = os.path.join(HERE, "..", "..", "python")
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 Environment = dict[str, str]
 Records = list[dict[str, Any]]

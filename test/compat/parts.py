@@ -30,8 +30,12 @@ PROGRAMS = {
     "names_api": ["rollway-logger"],
     "packed_api": ["rollway-logger"],
     "output_api": ["rollway-logger"],
+    "readers_api": ["rollway"],
+    "fields_cpp17": ["rollway-logger"],
 }
-SCRIPTS = ("python_api", "python_handler", "python_handlers")  # users of the Python package
+# Users of the Python packages.
+SCRIPTS = ("python_api", "python_handler", "python_handlers", "python_readers")
+STANDARDS = {"logger_c99": "c99", "both_cpp": "c++11", "fields_cpp17": "c++17"}
 TOOLS = ("app", "log_writer")
 
 # Rings belong to the place that their log had: this path is the same wherever they are unpacked.
@@ -58,7 +62,7 @@ def compile_program(build: c.Build, name: str, to: str) -> str:
     """'' or what the compiler says."""
     folder, source = os.path.split(source_of(name))
     cpp = source.endswith(".cc")
-    standard = "c++11" if cpp else "c99" if name.endswith("c99") else "gnu11"
+    standard = STANDARDS.get(name, "gnu11")
     command = [
         "c++" if cpp else "cc",
         "-std=" + standard,
@@ -85,7 +89,7 @@ def compile_program(build: c.Build, name: str, to: str) -> str:
 
 def run_program(build: c.Build, path: str, work: str) -> str:
     command = [sys.executable, "-B", path] if path.endswith(".py") else [path]
-    env = build.environment(work, PYTHONPATH=os.path.join(c.HERE, "..", "..", "python"))
+    env = build.environment(work, PYTHONPATH=c.PYTHON)
     with tempfile.TemporaryDirectory(dir=work) as folder:
         status, out, err = c.run([*command, folder], env, work)
     return "%s%sexit status %d\n" % (out, err, status)

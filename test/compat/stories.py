@@ -84,6 +84,7 @@ def play(build, work, folder, steps):
         cold = " ".join("%s=%s" % s for s in stack.enter_context(bucket.served(folder)).items())
         nobody = {"ROLLWAY_BROKERS": away.address, "ROLLWAY_URL": "http://" + away.address}
         env = build.environment(work, AWAY=away.address, STORIES=build.kept("stories"), **nobody)
+        env.update(PYTHONPATH=c.PYTHON, PYTHONDONTWRITEBYTECODE="1")
         for kind, line in steps:
             if "$FREE" in line:
                 env["FREE"] = "127.0.0.1:%d" % c.free_port()
