@@ -2,9 +2,10 @@
 """Do programs, commands and data of an earlier version still work with this build? One line for
 each item; exit status 1 when one fails.
 
-    test/compat/check.py BUILD_FOLDER RELEASE [PART...]
+    test/compat/check.py BUILD_FOLDER RELEASE... [PART...]
 
-The parts: programs data state cluster eligible cold crash stories config cli http grpc protocol.
+Stored data: data state cluster eligible cold crash stories.
+Interfaces, of the latest release: programs config cli cluster-cli http grpc protocol.
 
 It writes to a temporary folder alone, and its brokers listen on free ports of 127.0.0.1
 (ROLLWAY_PORTS=FROM-TO limits the choice), stored clusters on those that they had, from 13000 to
@@ -36,9 +37,6 @@ import web
 from ending import clean_up_at_signals
 from kwire import crc32c
 
-SINCE_0_3_0 = ("state/power-cut", "cluster/static-killed", "cluster/grown-clean", "cluster/secure")
-SINCE_0_4_0 = (*SINCE_0_3_0, "cluster/commands")
-NOT_RECORDED = {"0.3.0": SINCE_0_3_0, **dict.fromkeys(("0.4.0", "0.5.0", "0.6.0"), SINCE_0_4_0)}
 outcomes: list[bool] = []
 
 
@@ -88,26 +86,17 @@ def program(build: c.Build, path: str, name: str, work: str) -> str:
 
 
 def check_programs(build: c.Build, work: str) -> None:
-    """Sources of an earlier release are compiled with that; here only as they were built then."""
-    for name in sorted(os.listdir(build.kept("programs", "bin"))):
+    for name in parts.PROGRAMS:
         path = os.path.join(work, name)
-        if parts.source_of(name).startswith(build.kept("programs")):
-            attempt(name + " compiles without a warning", parts.compile_program, build, name, path)
+        attempt(name + " compiles without a warning", parts.compile_program, build, name, path)
         if name not in parts.TOOLS:
             if os.path.exists(path):
-                attempt("%s, compiled now" % name, program, build, path, name, work)
-            attempt(
-                "%s, compiled then" % name,
-                program,
-                build,
-                build.kept("programs", "bin", name),
-                name,
-                work,
-            )
+                attempt(name + ", compiled now", program, build, path, name, work)
+            then = parts.programs("bin", name)
+            attempt(name + ", compiled then", program, build, then, name, work)
     for name in parts.SCRIPTS:
-        if os.path.exists(build.kept("programs", name + ".expected")):
-            path = parts.source_of(name)
-            attempt(name + ", with the newer package", program, build, path, name, work)
+        path = parts.programs(name + ".py")
+        attempt(name + ", with the newer package", program, build, path, name, work)
 
 
 # ---- data ----
@@ -119,7 +108,7 @@ def library(build: c.Build, log: str, work: str, wanted: c.Records) -> str:
     if fault:
         return fault
     for how, tool in (
-        ("then", build.kept("programs", "bin", "log_writer")),
+        ("then", parts.programs("bin", "log_writer")),
         ("now", os.path.join(work, "log_writer")),
     ):
         out = c.must([tool, log, "4", "60", "65", "close"], env, work)
@@ -203,7 +192,7 @@ def check_logger(build: c.Build, work: str) -> None:
         build,
         folder,
         work,
-        build.kept("programs", "bin", "app"),
+        parts.programs("bin", "app"),
     )
 
 
@@ -413,20 +402,28 @@ def check_config(build: c.Build, work: str) -> None:
     old, new = build.load("config/expected.json"), parts.config(build, work)
     item(
         "config/server.properties: accepted, with the same values",
-        same([x for x in old["server.properties"] if x not in new["server.properties"]], []),
+        same([x for x in old.pop("server.properties") if x not in new["server.properties"]], []),
     )
-    old, new = old["logger.conf"], new["logger.conf"]
-    item(
-        "config/logger.conf: accepted",
-        c.difference(old, new) and new["err"] or same(old["appenders"], new["appenders"]),
-    )
+    for name, was in old.items():
+        now = new[name]
+        item(
+            "config/%s: accepted" % name,
+            c.difference(was, now) and now["err"] or same(was["appenders"], now["appenders"]),
+        )
+
+
+def check_commands(old: dict[str, Any], found: Iterable[tuple[str, str, dict[str, Any]]]) -> None:
+    for kind, command, new in found:
+        fault = c.difference(old[command], new)
+        item("%s: %s" % (kind, command[:150]), fault and "%s; %s" % (fault, new["err"]))
+
+
+def check_cluster_cli(build: c.Build, work: str) -> None:
+    check_commands(build.load("cluster-cli/expected.json"), cluster.commands(build, work))
 
 
 def check_cli(build: c.Build, work: str) -> None:
-    old = build.load("cli/expected.json")
-    for kind, command, new in parts.cli(build, work):
-        fault = c.difference(old[command], new)
-        item("%s: %s" % (kind, command[:150]), fault and "%s; %s" % (fault, new["err"]))
+    check_commands(build.load("cli/expected.json"), parts.cli(build, work))
     names = parts.flags(build, work)
     for command, options in build.load("cli/flags.json").items():
         item(
@@ -436,7 +433,7 @@ def check_cli(build: c.Build, work: str) -> None:
 
 
 def check_http(build: c.Build, work: str) -> None:
-    new = parts.http(build, work)
+    new = web.answers(build, work)
     for route, old in build.load("http/expected.json").items():
         now, faults = new[route], []
         for key in ("status", "type", "text"):
@@ -448,7 +445,7 @@ def check_http(build: c.Build, work: str) -> None:
                 faults.append("without " + ", ".join(gone[:8]))
         if not web.within(old.get("documents"), now.get("documents")):
             faults.append(c.unlike(old["documents"], now.get("documents")))
-        item(("GET " + route if route.startswith("/") else route)[:170], "; ".join(faults))
+        item(route[:170], "; ".join(faults))
 
 
 def check_protocol(build: c.Build, work: str) -> None:
@@ -463,14 +460,20 @@ def check_protocol(build: c.Build, work: str) -> None:
 
 def check_pieces(part: ModuleType, names: Iterable[str], build: c.Build, work: str) -> None:
     for name in names:
-        if f"{part.__name__}/{name}" in NOT_RECORDED.get(os.path.basename(build.release), ()):
-            continue
         try:
             with tempfile.TemporaryDirectory(dir=work) as folder:
                 part.check(build, folder, name, attempt)
         except Exception as e:  # the other pieces do not depend on it
             item(f"{part.__name__} {name}", "%s: %s" % (type(e).__name__, e))
         state.reset_calendar(build)
+
+
+def check_archives(part: ModuleType, names: Iterable[str], build: c.Build, work: str) -> None:
+    """A release has an archive only for the pieces that it recorded."""
+    kept = [name for name in names if os.path.exists(build.kept(part.__name__, name + ".tar.xz"))]
+    if not kept:
+        raise RuntimeError("the release has no archive of this part")
+    check_pieces(part, kept, build, work)
 
 
 def check_stories(build: c.Build, work: str) -> None:
@@ -484,32 +487,39 @@ def check_grpc(build: c.Build, work: str) -> None:
 PARTS = {
     "programs": check_programs,
     "data": check_data,
-    "state": partial(check_pieces, state, state.FOLDERS),
-    "cluster": partial(check_pieces, cluster, cluster.PIECES),
+    "state": partial(check_archives, state, state.FOLDERS),
+    "cluster": partial(check_archives, cluster, cluster.PIECES),
     "eligible": partial(eligible.check, attempt=attempt),
     "cold": partial(check_pieces, cold, cold.PIECES),
     "crash": partial(check_pieces, crash, crash.PIECES),
     "stories": check_stories,
     "config": check_config,
     "cli": check_cli,
+    "cluster-cli": check_cluster_cli,
     "http": check_http,
     "grpc": check_grpc,
     "protocol": check_protocol,
 }
 
 
-def main() -> None:
-    if len(sys.argv) < 3:
-        sys.exit(__doc__)
-    clean_up_at_signals()
-    build = c.Build(sys.argv[1], sys.argv[2])
-    for name in sys.argv[3:] or [part for part in PARTS if os.path.isdir(build.kept(part))]:
+def check_release(build: c.Build, names: list[str]) -> None:
+    print("# " + os.path.basename(build.release), flush=True)
+    for name in names or [part for part in PARTS if os.path.isdir(build.kept(part))]:
         with tempfile.TemporaryDirectory(prefix="rollway-compat.") as work:
             try:
                 PARTS[name](build, work)
             except Exception as e:  # the items behind it are not looked at
                 item(name, "%s: %s" % (type(e).__name__, e))
         state.reset_calendar(build)
+
+
+def main() -> None:
+    releases = [word for word in sys.argv[2:] if word not in PARTS]
+    if not releases:
+        sys.exit(__doc__)
+    clean_up_at_signals()
+    for build in [c.Build(sys.argv[1], release) for release in releases]:
+        check_release(build, [word for word in sys.argv[2:] if word in PARTS])
     print("1..%d" % len(outcomes))
     sys.exit(0 if all(outcomes) else 1)
 

@@ -4,7 +4,8 @@ release, never again for one that is out.
 
     test/compat/make.py BUILD_FOLDER RELEASE [PART...]
 
-The parts: programs data state cluster eligible cold crash stories config cli http grpc protocol.
+Stored data: data state cluster eligible cold crash stories.
+Interfaces: programs config cli cluster-cli http grpc protocol.
 
 Look through the difference before you keep it: a fault that is recorded here becomes a promise.
 """
@@ -29,6 +30,7 @@ import parts
 import rpc
 import state
 import stories
+import web
 from ending import clean_up_at_signals
 
 
@@ -71,7 +73,7 @@ def make_programs(build: c.Build, work: str) -> None:
                 build.kept("programs", name + ".expected"), parts.run_program(build, path, work)
             )
     for name in parts.SCRIPTS:
-        out = parts.run_program(build, parts.source_of(name), work)
+        out = parts.run_program(build, parts.programs(name + ".py"), work)
         c.write(build.kept("programs", name + ".expected"), out)
 
 
@@ -161,7 +163,7 @@ def make_library(build: c.Build, work: str) -> None:
     folder, lists = os.path.join(work, "library"), dict[str, c.Records]()
     os.makedirs(folder)
     env = build.environment(work)
-    writer = build.kept("programs", "bin", "log_writer")
+    writer = parts.programs("bin", "log_writer")
     for i, codec in enumerate(c.CODECS):
         for how in ("close", "kill"):
             log = os.path.join(folder, "%s-%s" % (codec, how))
@@ -173,21 +175,26 @@ def make_library(build: c.Build, work: str) -> None:
     c.pack(build, "library", folder)
 
 
-def make_logger(build: c.Build, work: str) -> None:
-    """What a killed program leaves: rings, and the spool of a broker that was away."""
+def kill_app(build: c.Build, work: str) -> str:
+    """A folder with what a killed program leaves: rings, and the spool for an absent broker."""
     folder = os.path.join(work, "logger")
     c.write(os.path.join(folder, "app.conf"), parts.APP_CONF)
     os.makedirs(os.path.join(folder, "run"))
     with c.Port() as away:
         env = build.environment(work, ROLLWAY_LOG="appender.central.brokers=" + away.address)
         status = c.run(
-            [build.kept("programs", "bin", "app"), "shop", "app.conf", "0", "60", "flush", "kill"],
+            [parts.programs("bin", "app"), "shop", "app.conf", "0", "60", "flush", "kill"],
             env,
             folder,
         )
     if status[0] != -signal.SIGKILL:
         sys.exit("app: %s" % (status,))
     time.sleep(0.2)
+    return folder
+
+
+def make_logger(build: c.Build, work: str) -> None:
+    folder, env = kill_app(build, work), build.environment(work)
     save(
         build,
         "data/logger.json",
@@ -235,19 +242,33 @@ def make_config(build: c.Build, work: str) -> None:
         "\n".join(line for line in lines if not line.endswith("=")) + "\n",
     )
     new = parts.config(build, work)
-    del new["logger.conf"]["err"]
+    for name in new.keys() - {"server.properties"}:
+        said = new[name].pop("err")
+        if new[name]["status"]:
+            sys.exit(said)
     save(build, "config/expected.json", new)
 
 
 def make_cli(build: c.Build, work: str) -> None:
+    c.pack(build, "rings", kill_app(build, work), "cli")
     save(build, "cli/expected.json", parts.recorded(parts.cli(build, work)))
     save(build, "cli/flags.json", parts.flags(build, work))
     for line in parts.not_covered(build):
         print("no command has", line)
 
 
+def make_cluster_cli(build: c.Build, work: str) -> None:
+    save(build, "cluster-cli/expected.json", parts.recorded(cluster.commands(build, work)))
+
+
 def make_http(build: c.Build, work: str) -> None:
-    save(build, "http/expected.json", parts.http(build, work))
+    """A request for metrics with parameters keeps only those that the plain one lacks."""
+    found = web.answers(build, work)
+    plain = found["GET /metrics"]["samples"]
+    for request, answer in found.items():
+        if request.startswith("GET /metrics?") and "samples" in answer:
+            answer["samples"] = [name for name in answer["samples"] if name not in plain]
+    save(build, "http/expected.json", found)
 
 
 def make_protocol(build: c.Build, work: str) -> None:
@@ -265,6 +286,7 @@ PARTS = {
     "stories": partial(stories.make, save=save),
     "config": make_config,
     "cli": make_cli,
+    "cluster-cli": make_cluster_cli,
     "http": make_http,
     "grpc": make_grpc,
     "protocol": make_protocol,

@@ -1,6 +1,7 @@
 """The parts of the baseline: how each is looked at, for make.py to record and for check.py to
 compare."""
 
+import contextlib
 import glob
 import os
 import re
@@ -11,7 +12,6 @@ from collections.abc import Iterator
 from typing import Any
 
 import common as c
-import web
 from kwire import Client, batch
 
 # Program: its libraries. Tools have no expected output; data are made and taken over with them.
@@ -52,17 +52,16 @@ appender.central.spool.dir = state
 """
 
 
-def source_of(name: str) -> str:
-    """The source of a program lies with the release that brought it."""
-    paths = glob.glob(os.path.join(c.HERE, "*", "programs", name + ".*"))
-    return next(path for path in paths if not path.endswith(".expected"))
+def programs(*names: str) -> str:
+    """A file among the programs, which only the latest release has."""
+    [folder] = glob.glob(os.path.join(glob.escape(c.HERE), "*", "programs"))
+    return os.path.join(folder, *names)
 
 
 def compile_program(build: c.Build, name: str, to: str) -> str:
     """'' or what the compiler says."""
-    folder, source = os.path.split(source_of(name))
-    cpp = source.endswith(".cc")
     standard = STANDARDS.get(name, "gnu11")
+    cpp = standard.startswith("c++")
     command = [
         "c++" if cpp else "cc",
         "-std=" + standard,
@@ -72,7 +71,7 @@ def compile_program(build: c.Build, name: str, to: str) -> str:
         "-I" + build.include,
         "-o",
         to,
-        source,
+        name + (".cc" if cpp else ".c"),
     ]
     if cpp:  # both_cpp.cc counts on <string> for this, which gcc 13 has ended
         command += ["-include", "cstdint"]
@@ -80,9 +79,7 @@ def compile_program(build: c.Build, name: str, to: str) -> str:
         ["-L" + d for d in build.lib_path().split(":")]
         + ["-l" + lib for lib in PROGRAMS[name]]
     )
-    p = subprocess.run(
-        command, cwd=folder, capture_output=True, text=True, check=False
-    )
+    p = subprocess.run(command, cwd=programs(), capture_output=True, text=True, check=False)
     told = [line for line in p.stderr.splitlines() if "error" in line or "warning" in line]
     return "" if p.returncode == 0 and not p.stderr else "; ".join(told or [p.stderr])[:800]
 
@@ -204,22 +201,24 @@ AWAITED = {
 
 def cli(build: c.Build, work: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
     """(kind, command, outcome) of each command of the list"""
-    if os.path.isdir(build.kept("data")):  # for the commands that read $RINGS
-        c.unpack(build, "logger", work)
-    folder = os.path.join(work, "cli")
-    os.makedirs(folder)
-    with c.Broker(build, work, os.path.join(work, "data")) as broker, c.Port() as away, c.Port(
-        listens=True
-    ) as syslog:
-        env = build.environment(
-            work,
-            ROLLWAY_BROKERS=broker.address,
-            ROLLWAY_URL=broker.http,
-            RINGS=os.path.join(work, "logger", "run"),
-            AWAY=away.address,
-            SYSLOG_PORT=syslog.port,
-        )
+    rings = os.path.join(c.unpack(build, "rings", work, "cli"), "run")
+    with c.Port() as away, c.Port(listens=True) as syslog, contextlib.ExitStack() as running:
         for kind, command in c.commands(build, "cli"):
+            if kind == "broker":
+                running.close()
+                home = os.path.join(work, command)
+                folder = os.path.join(home, "cli")
+                os.makedirs(folder)
+                broker = running.enter_context(c.Broker(build, home, os.path.join(home, "data")))
+                env = build.environment(
+                    home,
+                    ROLLWAY_BROKERS=broker.address,
+                    ROLLWAY_URL=broker.http,
+                    RINGS=rings,
+                    AWAY=away.address,
+                    SYSLOG_PORT=syslog.port,
+                )
+                continue
             yield kind, command, outcome(kind, command, env, folder)
             for effect in (AWAITED[part] for part in AWAITED if part in command):
                 c.run("until %s; do sleep 0.05; done" % effect, env, folder)
@@ -267,7 +266,7 @@ def not_covered(build: c.Build) -> Iterator[str]:
         "user add": "user set",
         "user create": "user set",
     }
-    lists = glob.glob(os.path.join(c.HERE, "*", "c*", "*.txt"))
+    lists = glob.glob(os.path.join(c.HERE, "*", "*", "*.txt"))
     for line in "".join(map(c.read, lists)).splitlines():
         for part in re.split(r"rollway (?=[a-z])", line)[1:]:
             name = max(
@@ -303,46 +302,7 @@ def not_covered(build: c.Build) -> Iterator[str]:
                 yield "%s %s" % (name, o)
 
 
-# ---- HTTP ----
-
-ROUTES: tuple[tuple[str, dict[str, str]], ...] = (
-    ("/livez", {}),
-    ("/readyz", {}),
-    ("/healthz", {}),
-    ("/metrics", {}),
-    ("/metrics", {"Accept": "application/openmetrics-text"}),
-    ("/metrics?detail=partition", {}),
-    ("/metrics/kafka", {}),
-    ("/nonsense", {}),
-)
-
-
-def http(build: c.Build, work: str) -> dict[str, dict[str, Any]]:
-    """{route: status, type, fields or samples}, beside a broker that has been used by every kind of
-    client"""
-    if os.path.exists(build.kept("http", "requests.txt")):
-        return web.answers(build, work)
-    found: dict[str, dict[str, Any]] = {}
-    with c.Broker(build, work, os.path.join(work, "data")) as broker:
-        env = build.environment(work, ROLLWAY_BROKERS=broker.address)
-        c.must("rollway topic create -q b; rollway topic create -q b || true", env, work)
-        for _ in range(50):
-            c.must(
-                "seq 100000 | rollway produce a -q; rollway consume a -e -q | tail -n 1", env, work
-            )
-            if "process_cpu" in broker.get("/metrics")[2]:
-                break  # it is not shown before there is some
-        for path, headers in ROUTES:
-            status, kind, text = broker.get(path, **headers)
-            new: dict[str, Any] = {"status": status, "type": kind}
-            if "json" in kind:
-                new["fields"] = sorted(set().union(*(c.fields(d) for d in c.documents(text))))
-            elif "metrics" in path:
-                new["samples"] = sorted(c.metrics_in(text))
-            else:
-                new["text"] = text if status == 200 else ""
-            found[path + (" OpenMetrics" if headers else "")] = new
-    return found
+# ---- the Kafka protocol ----
 
 
 def protocol(build: c.Build, work: str) -> dict[str, list[int]]:
@@ -376,14 +336,11 @@ def config(build: c.Build, work: str) -> dict[str, Any]:
         for line in out.splitlines()
         if "=" in line and not re.search(r"=\s*(#|$)", line)
     ]
-    status, out, err = c.run(
-        ["rollway", "logger", "check", "--name", "app", build.kept("config", "logger.conf")],
-        env,
-        work,
-    )
-    found["logger.conf"] = {
-        "status": status,
-        "appenders": re.findall(r"^appender (.*)", out, re.M),
-        "err": err,
-    }
+    for path in sorted(glob.glob(build.kept("config", "logger*.conf"))):
+        status, out, err = c.run(["rollway", "logger", "check", "--name", "app", path], env, work)
+        found[os.path.basename(path)] = {
+            "status": status,
+            "appenders": re.findall(r"^appender (.*)", out, re.M),
+            "err": err,
+        }
     return found

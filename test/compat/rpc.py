@@ -35,7 +35,7 @@ DOUBLE, INT64, UINT64, INT32, BOOL, STRING, MESSAGE, BYTES, ENUM, REPEATED = (
 # kind.
 VARYING = re.compile(
     r"clusterId|version|port|host|.*[bB]ytes.*|elapsedUs|recordsScanned|"
-    r"ageMs|lagMs|producerId|message|position"
+    r"ageMs|lagMs|producerId|message|position|notes|warnings"
 )
 
 
@@ -433,14 +433,13 @@ def conversations(broker, old, env, work):
         {"commit": {"0": "2"}},
         ("committed", 1),
     )
-    if any(f["json"] == "maxUncommitted" for f in old.messages[".rollway.v1.ConsumeGroupRequest"]):
-        yield "ConsumeGroup, with its limits", lambda: talk(
-            broker,
-            old,
-            "rollway.v1.BrokerService/ConsumeGroup",
-            {"group": "paced", "topic": "talk", "maxUncommitted": 2, "progressTimeoutMs": 30000},
-            ("records", 2),
-        )
+    yield "ConsumeGroup, with its limits", lambda: talk(
+        broker,
+        old,
+        "rollway.v1.BrokerService/ConsumeGroup",
+        {"group": "paced", "topic": "talk", "maxUncommitted": 2, "progressTimeoutMs": 30000},
+        ("records", 2),
+    )
     outcomes = [
         {"offset": i, "outcome": "OUTCOME_" + word}
         for i, word in enumerate(("ACCEPT", "REJECT", "RELEASE"))

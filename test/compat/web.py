@@ -147,6 +147,8 @@ def answers(build, work):
             elif kind == "run":
                 c.must(body.decode(), env, work)
             else:
+                if line in found:
+                    raise SystemExit("twice: " + line)
                 try:
                     answer = (
                         syslog(port, method, body)
