@@ -499,10 +499,14 @@ def classic_goes_on(b, left):
     )
 
 
+def heartbeat(b, left):
+    """Of the stored KIP-848 member. On a busy machine, the comparisons outlast its session."""
+    owned = [(b.client.topic("orders")[0], [0, 1, 2, 3])]
+    return b.client.beat("shipping", MEMBER, left["shipping"], owned)
+
+
 def consumer_goes_on(b, left):
-    error, epoch, _ = b.client.beat(
-        "shipping", MEMBER, left["shipping"], [(b.client.topic("orders")[0], [0, 1, 2, 3])]
-    )
+    error, epoch, _ = heartbeat(b, left)
     wire.fine(error, "ConsumerGroupHeartbeat")
     wire.fine(b.client.commit("shipping", "orders", {0: 4}, MEMBER, epoch), "OffsetCommit")
     return c.unlike({"offset": 4}, {"offset": b.client.offsets("shipping")["orders-0"][0]})
@@ -680,6 +684,7 @@ def check(build, work, name, attempt):
             attempt(
                 "%s: %s" % (name, what), lambda what=what, old=old: c.unlike(old, SEEN[what](b))
             )
+            heartbeat(b, facts["left"])
         for what, step in GOES_ON.items():
             attempt("%s: %s" % (name, what), step, b, facts["left"])
         # What a newer broker has converted at its first start must be whole after its kill, too.
