@@ -2,7 +2,6 @@
 #include "broker/data_check.h"
 
 #include "base/mem.h"
-#include "config/releases.h"
 #include "broker/metadata/weak_settings.h"
 #include "broker/partition/journal_file.h"
 #include "broker/quorum/kafka_takeover.h"
@@ -11,7 +10,6 @@
 #include "metalog/stored_topics.h"
 #include "meta/decide_security.h"
 #include "meta/kafka_only_records.h"
-#include "meta/levels.h"
 #include "meta/replay.h"
 
 enum { TRIES_MAX = 5 }; /* a running broker may replace a file while it is read */
@@ -148,29 +146,6 @@ static int find_obstacle(const struct rw_env *env, const struct rw_config *confi
 
 /* ---- what may surprise ---- */
 
-/* Before 0.2.0 a registration had no incarnation, and only 0.1.0's was not fenced. */
-static enum rw_release find_release(const struct rw_meta *image, int32_t node_id)
-{
-    const struct rw_meta_broker *self = rw_meta_broker(image, node_id);
-    if (!self || !rw_uuid_is_zero(self->incarnation))
-        return RW_RELEASE_0_2_0;
-    return self->fenced ? RW_RELEASE_A567AD0 : RW_RELEASE_0_1_0;
-}
-
-static void note_compacted_topics(const struct rw_config *config, const struct rw_meta *image,
-                                  struct rw_buf *notes)
-{
-    const struct rw_meta_topic *t;
-    struct rw_topic_config settings;
-    for (size_t at = 0; (t = rw_map_next(&image->by_id, &at));)
-        if (rw_topic_config_resolve(config, t->configs, t->n_configs, &settings) == RW_OK &&
-            settings.log.cleanup_compact)
-            rw_buf_printf(notes,
-                          "topic %s was not compacted by 0.1.0, which wrote the data; now older "
-                          "values of a key and records without a key are removed\n",
-                          t->name);
-}
-
 static void note_stored_settings(const struct rw_config *config,
                                  const struct rw_meta_broker_configs *stored, struct rw_buf *notes)
 {
@@ -195,11 +170,7 @@ static void note_surprises(const struct rw_config *config, const struct rw_meta 
                            struct rw_buf *notes)
 {
     const struct rw_broker_config *b = rw_config_broker(config);
-    const enum rw_release release = find_release(image, b->node_id);
     const struct rw_access_settings *access = &b->access;
-    rw_config_name_awakened(config, release, notes);
-    if (release == RW_RELEASE_0_1_0 && b->cleaner.enable)
-        note_compacted_topics(config, image, notes);
     if (access->has_authorizer && !access->is_open_without_acl &&
         rw_meta_unserved(image).acls == 0 && !(access->super_users && *access->super_users))
         rw_buf_add_str(notes,
@@ -207,13 +178,6 @@ static void note_surprises(const struct rw_config *config, const struct rw_meta 
                        "and super.users names nobody. Name one there, who can then add ACLs\n");
     note_stored_settings(config, rw_meta_broker_configs(image, RW_META_ALL_BROKERS), notes);
     note_stored_settings(config, rw_meta_broker_configs(image, b->node_id), notes);
-    const bool is_alone = b->is_broker && image->n_brokers <= 1; /* it keeps its level */
-    if (b->is_controller && b->auto_upgrade && !is_alone && rw_meta_level(image) < RW_LEVEL_LATEST)
-        rw_buf_printf(notes,
-                      RW_OWN_FEATURE " is %d, and is raised to %d when all nodes run this release. "
-                                     "Then 0.2.0 can no longer join: rollway.version.auto.upgrade="
-                                     "false keeps the way back open\n",
-                      rw_meta_level(image), RW_LEVEL_LATEST);
 }
 
 static int check_after_reset(const struct rw_config *config, struct rw_buf *notes,

@@ -197,9 +197,7 @@ int rw_config_take(struct rw_config *c, struct rw_str name, struct rw_str value,
                                       : note_doubtful_span(c, key, value, origin))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     bool template = !is_resolved && has_placeholder(key, value);
-    /* Releases up to 0.2.0 ignored num.io.threads, and their files must still load. */
-    const bool may_lack = key->flags & RW_CONFIG_COMPAT || rw_str_is(name, "num.io.threads");
-    if (template && may_lack && !rw_config_is_protection(key->name))
+    if (template && key->flags & RW_CONFIG_COMPAT && !rw_config_is_protection(key->name))
         return RW_OK;
     struct rw_buf text;
     struct rw_err why;

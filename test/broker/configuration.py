@@ -10,10 +10,9 @@ import os
 import shutil
 import signal
 import subprocess
-import tarfile
 
-from kit import EARLIEST, NAMES, TOP, Broker, Connection, batch, free_port, here, main, same
-from kit import scenario, spawn, text_of, try_rollway, until, write_file
+from kit import EARLIEST, NAMES, Broker, Connection, batch, free_port, here, main, same
+from kit import scenario, spawn, try_rollway, until, write_file
 from kit.requests import APPEND, DELETE, OF_BROKER, OF_TOPIC, SET, SUBTRACT
 
 
@@ -40,11 +39,6 @@ def settings_of(b, *which):
     error, rows = b.describe(*which)
     same("NONE", error)
     return {key: row["value"] for key, row in rows.items()}
-
-
-def unpack(archive, folder):
-    with tarfile.open(f"{TOP}/test/compat/{archive}.tar.xz") as tar:
-        tar.extractall(folder)
 
 
 # Of Kafka 2 to 4, of listeners, and of plugins that are common beside it.
@@ -120,7 +114,7 @@ def _():
 def _():
     status, _, said = check(
         "log.dirs=/data/log${BROKER}\nnode.id={{ id }}\nssl.key.password=${env:SECRET}\n"
-        "num.io.threads=${env:THREADS}\n"
+        "background.threads=${env:THREADS}\n"
     )
     same(2, status)
     for words in (
@@ -487,32 +481,13 @@ def _():
     same((2, True), (status, "is a file" in err), err)
 
 
-@scenario("--check-config names the keys that the release which wrote the data ignored")
+@scenario("--check-config warns that an authorizer without ACLs locks all clients out")
 def _():
-    keys = {
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "offsets.retention.minutes": "5",
-        "replica.lag.time.max.ms": "30000",  # the default
-        "num.partitions": "3",
-    }
-    for release, n_ignored in (("0.1.0", 2), ("0.1.0+a567ad0", 1), ("0.2.0", 0)):
-        unpack(release + "/data/broker-clean", release)
-        lines = [f"{key}={value}\n" for key, value in keys.items()]
-        status, _, err = check("".join(lines) + f"log.dirs={here(release)}/data")
-        named = [key for key in keys if f"{key} had no effect in {release}," in err]
-        same((0, list(keys)[:n_ignored]), (status, named), err)
-        same(n_ignored, err.count("had no effect"), err)
-        same(release == "0.1.0", "topic compact was not compacted" in err, err)
-        assert "locks all clients out" in err, err
-
-
-@scenario("--check-config warns that the start of an upgraded cluster closes the way back")
-def _():
-    unpack("0.2.0/cluster/static-clean", ".")
-    text = text_of("node-1/server.properties") + "\nlog.dirs=" + here("node-1/data") + "\n"
-    for more, warns in (("", True), ("rollway.version.auto.upgrade=false", False)):
-        status, _, err = check(text + more)
-        same((0, warns), (status, "keeps the way back open" in err), err)
+    b = Broker()
+    b.stop()
+    authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+    status, _, err = check(f"authorizer.class.name={authorizer}\nlog.dirs={b.data}\n")
+    same((0, True), (status, "locks all clients out" in err), err)
 
 
 @scenario("with --json a broker tells that it is ready as JSON")
