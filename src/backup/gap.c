@@ -3,8 +3,6 @@
 
 #include "batch/gap_marker.h"
 
-enum { LENGTH_AT = 8, COUNT_AT = 57 };
-
 int rw_gap_note(struct rw_gap *gap, const struct rw_batch *batch, struct rw_slice bytes)
 {
     struct rw_records records = {0};
@@ -32,14 +30,4 @@ int rw_gap_fill(const struct rw_gap *gap, struct rw_builder *b, int64_t end)
         return RW_OK;
     return rw_gap_marker_build(b, end - 1, (enum rw_control_type)marker->type, marker->timestamp,
                                marker->coordinator_epoch);
-}
-
-size_t rw_gap_marker_to_empty_batch(uint8_t *batch)
-{
-    rw_store_be32(batch + LENGTH_AT, RW_BATCH_HEADER_SIZE - RW_BATCH_PREFIX_SIZE);
-    rw_store_be16(batch + RW_BATCH_CRC_FROM, 0);
-    rw_store_be32(batch + COUNT_AT, 0);
-    rw_batch_set_producer(batch, RW_BATCH_HEADER_SIZE, RW_NO_PRODUCER_ID, RW_NO_PRODUCER_EPOCH,
-                          RW_NO_SEQUENCE);
-    return RW_BATCH_HEADER_SIZE;
 }

@@ -30,5 +30,3 @@ struct rw_gap {
 RW_MUST int rw_gap_note(struct rw_gap *gap, const struct rw_batch *batch, struct rw_slice bytes);
 /* Makes an empty builder's batch a gap marker up to `end`, if the table says so. RW_E_NOMEM. */
 RW_MUST int rw_gap_fill(const struct rw_gap *gap, struct rw_builder *b, int64_t end);
-/* In place, for a broker that rejects gap markers. Returns the new size. */
-size_t rw_gap_marker_to_empty_batch(uint8_t *batch);

@@ -1,10 +1,10 @@
 /* See writer.h. A batch is in its partition's queue, and then a row of a request in flight. */
 #include "backup/writer.h"
 
-#include "backup/gap.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "batch/batch.h"
 #include "wire/error.h"
 
 enum {
@@ -12,15 +12,13 @@ enum {
     WRITE_MS = 25000,
     REQUEST_BYTES = 512 << 10,
     REQUEST_ROWS = 256,
-    LARGE_BATCH_BYTES = 64 << 10,
-    NO_MARKERS_US = 600 * 1000000 /* the broker may have been upgraded by then */
+    LARGE_BATCH_BYTES = 64 << 10
 };
 
 struct batch {
     struct rw_link link;
     struct rw_write_partition *partition;
     int64_t base_offset, end;
-    bool is_marker;
     struct rw_buf bytes; /* until it is sent */
 };
 
@@ -93,12 +91,9 @@ static void complete_batch(struct rw_batch_writer *w, const struct batch *b,
     const int16_t error = row->error_code;
     /* The leader has yet to learn that the topic is closed, or its log ends elsewhere. */
     const bool is_misplaced = error == RW_KERR_POLICY_VIOLATION || error == RW_KERR_INVALID_REQUEST;
-    const bool lacks_markers = error == RW_KERR_INVALID_RECORD && b->is_marker; /* up to 0.5.0 */
     struct rw_client_err err;
     p->n_in_flight--;
-    p->may_have_stored |= !is_misplaced && !lacks_markers;
-    if (lacks_markers)
-        w->no_markers_until_us = rw_cluster_now(w->cluster) + NO_MARKERS_US;
+    p->may_have_stored |= !is_misplaced;
     if (error == RW_KERR_MESSAGE_TOO_LARGE || (!error && row->base_offset != b->base_offset)) {
         rw_client_fail(&err, RW_E_UNSUPPORTED,
                        "its leader does not preserve the offsets: that needs ClusterAction on the "
@@ -106,7 +101,7 @@ static void complete_batch(struct rw_batch_writer *w, const struct batch *b,
         fail_partition(w, p, &err, false);
     } else if (error) {
         rw_client_fail_kafka(&err, error, row->error_message.p, row->error_message.n, "a write");
-        fail_partition(w, p, &err, rw_kerr_retriable(error) || is_misplaced || lacks_markers);
+        fail_partition(w, p, &err, rw_kerr_retriable(error) || is_misplaced);
     } else if (!p->err.code) {
         RW_ASSERT(b->base_offset == p->end && b->end > p->end);
         p->end = b->end;
@@ -335,10 +330,6 @@ static bool enqueue(struct rw_batch_writer *w, struct leader *l, struct rw_write
     b->partition = p;
     b->base_offset = p->next;
     b->end = p->next = rw_batch_last_offset(&header) + 1;
-    if (rw_batch_is_control(&header) && rw_cluster_now(w->cluster) < w->no_markers_until_us)
-        b->bytes.n = rw_gap_marker_to_empty_batch(b->bytes.p);
-    else
-        b->is_marker = rw_batch_is_control(&header);
     if (rw_list_empty(&p->queue))
         rw_list_push(&l->partitions, &p->link);
     rw_list_push(&p->queue, &b->link);

@@ -44,7 +44,6 @@ struct rw_batch_writer {
     size_t queued_bytes;
     struct rw_buf spares[4]; /* a new buffer for each large batch would cost page faults */
     size_t n_spares;
-    int64_t no_markers_until_us; /* a broker has rejected a gap marker */
 };
 
 void rw_batch_writer_init(struct rw_batch_writer *w, struct rw_cluster *cluster);

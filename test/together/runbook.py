@@ -133,10 +133,6 @@ def generations(w):
 
 
 def restore(w, *words, fine=(0,), is_slow=True):
-    """Nodes of the release before refuse a topic's senders for good while it is being restored."""
-    if "--suffix" not in words:
-        until(lambda: all(node.executable == w.program for node in w.cluster.nodes),
-              "the upgrade does not end", 600)
     done = w.insist("cluster", "restore", "--yes", *w.backup, *words, fine=fine, is_slow=is_slow)
     if "--replace" in words:
         collect_namesakes(w, [topic for topic in w.topics if topic in words] or w.topics)

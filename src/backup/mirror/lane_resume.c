@@ -134,9 +134,8 @@ static struct rw_offset_lookup *look_up(struct resuming *r, struct rw_admin *a, 
     return all;
 }
 
-/* Before the copy crosses the gap, which cannot be detected afterwards. Nodes up to 0.6.0 reject
- * the key. They cannot have recorded a divergence either, so there a copy with records stops. */
-static int record_gap(struct rw_lane *l, struct rw_copy *c, bool has_records)
+/* Before the copy crosses the gap, which cannot be detected afterwards. */
+static int record_gap(struct rw_lane *l, struct rw_copy *c)
 {
     struct rw_transcript *t = &c->transcript;
     const int64_t skipped = t->at - rw_max(t->end, c->gap_end);
@@ -148,12 +147,8 @@ static int record_gap(struct rw_lane *l, struct rw_copy *c, bool has_records)
     const struct rw_pair mark = {RW_STR_LIT(RW_MIRROR_GAP_KEY), rw_str(text)};
     const int rc = rw_admin_alter_settings(l->target, RW_OF_TOPIC(c->topic), &mark, 1,
                                            "recording a gap", &l->scratch);
-    if (rc && l->target->err->kafka != RW_KERR_INVALID_CONFIG)
+    if (rc)
         return rc;
-    if (rc && has_records) {
-        t->stop = RW_MIRROR_OVERTAKEN;
-        return RW_OK;
-    }
     c->gap_end = t->at;
     rw_lanes_lock(l->shared);
     c->progress.skipped += skipped;
@@ -179,10 +174,9 @@ static const char *resume_copy(struct resuming *r, int i)
         return l->target->err->text;
     if (!reach_leader(l, &r->source, c))
         return l->source->err->text;
-    const bool has_records = c->transcript.last.offset >= 0;
     c->transcript.end = has.end;
     rw_transcript_resume(&c->transcript, start, end, rw_lane_wall_ms(l));
-    if (record_gap(l, c, has_records))
+    if (record_gap(l, c))
         return l->target->err->text;
     const struct rw_fetch_range rest = {r->source.ends[i].topic, c->index, c->transcript.at,
                                         RW_FETCH_NO_END, c};

@@ -71,11 +71,8 @@ static int store_patterns(struct rw_mirror *m, struct rw_setting_change *changes
                                               RW_STR_LIT(RW_MIRROR_EXCLUDE_KEY), patterns);
     }
     const int rc = rw_admin_apply_changes(&m->target, changes, n, &m->round->restore.arena);
-    if (rc && m->target.err->kafka != RW_KERR_INVALID_CONFIG)
-        return rc;
     if (rc)
-        rw_admin_tell(&m->target, "warning: this cluster's version cannot record --exclude, so "
-                                  "pass it to rollway cluster promote too");
+        return rc;
     RW_LIST_EACH (it, &m->all_followed)
         rw_followed_of(it)->has_patterns = true;
     return RW_OK;
@@ -133,9 +130,7 @@ int rw_round_store_diverged(struct rw_mirror *m)
                 rw_setting_becomes(RW_OF_TOPIC(f->topic), RW_STR_LIT(RW_MIRROR_DIVERGED_KEY),
                                    *list ? rw_str(list) : RW_STR_NULL);
     }
-    const int rc = rw_admin_apply_changes(&m->target, changes, n, &r->arena);
-    /* For nodes that do not know the key, see record_gap(). */
-    return rc && m->target.err->kafka == RW_KERR_INVALID_CONFIG ? RW_OK : rc;
+    return rw_admin_apply_changes(&m->target, changes, n, &r->arena);
 }
 
 int rw_mirror_recall_brokers(struct rw_admin *a, const struct rw_restore_args *args,

@@ -336,10 +336,11 @@ int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 /* The origin and the time stay, by which a mirror knows that the topic was promoted. */
 int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
 {
-    static const char *const optional[] = {RW_MIRROR_EXCLUDE_KEY, RW_MIRROR_GAP_KEY,
-                                           RW_MIRROR_DIVERGED_KEY};
+    static const char *const marks[] = {RW_RESTORE_PENDING_KEY, RW_MIRROR_SOURCE_KEY,
+                                        RW_MIRROR_ALL_KEY,      RW_MIRROR_EXCLUDE_KEY,
+                                        RW_MIRROR_GAP_KEY,      RW_MIRROR_DIVERGED_KEY};
     struct rw_setting_change *changes =
-        rw_admin_rows(p->arena, (int32_t)((4 + RW_COUNT(optional)) * p->seen.n), sizeof(*changes));
+        rw_admin_rows(p->arena, (int32_t)((1 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
     struct rw_arena scratch = {0};
     int32_t n = 0;
     if (!changes)
@@ -353,12 +354,8 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
         if (rw_known_are_mirroring(t->settings))
             changes[n++] =
                 rw_setting_becomes(of, RW_STR_LIT(RW_CLOSING_KEY), rw_known_pending(t->settings));
-        changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_RESTORE_PENDING_KEY), RW_STR_NULL);
-        changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_MIRROR_SOURCE_KEY), RW_STR_NULL);
-        changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_MIRROR_ALL_KEY), RW_STR_NULL);
-        for (size_t i = 0; i < RW_COUNT(optional); i++) /* which older nodes do not know */
-            if (rw_known_own(t->settings, optional[i]).p)
-                changes[n++] = rw_setting_becomes(of, rw_str(optional[i]), RW_STR_NULL);
+        for (size_t i = 0; i < RW_COUNT(marks); i++)
+            changes[n++] = rw_setting_becomes(of, rw_str(marks[i]), RW_STR_NULL);
     }
     const int rc = rw_admin_apply_changes(&m->target, changes, n, p->arena);
     if (rc || n == 0)

@@ -100,7 +100,7 @@ enum rw_topic_fate {
 struct rw_planned_settings {
     struct rw_pair *at; /* a null value deletes one */
     size_t n;
-    size_t n_marks; /* the last ones are those of admin/restoring.h, which 0.4.0 does not know */
+    bool has_restore_marks; /* they close or open the topic for a restore: see admin/restoring.h */
 };
 
 struct rw_planned_topic {

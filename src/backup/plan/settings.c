@@ -23,8 +23,8 @@
 
 static const char *const retention_keys[] = {"retention.ms", "retention.bytes"};
 
-/* Throttles name brokers of the old cluster, and rollway.cold.* its objects. An older release
- * would refuse a topic with RW_LOGS_MARK, which brokers set again. */
+/* Throttles name brokers of the old cluster, and rollway.cold.* its objects. Brokers set
+ * RW_LOGS_MARK again by themselves. */
 static bool is_carried_over(const struct rw_planning *p, struct rw_str key)
 {
     if (rw_text_begins(key, "remote.") || rw_text_begins(key, "local.retention."))
@@ -185,7 +185,7 @@ static void set_state(struct rw_planning *p, struct rw_planned_settings *list,
 {
     rw_planning_set(p, list, RW_STR_LIT(RW_CLOSING_KEY), closing);
     rw_planning_set(p, list, RW_STR_LIT(RW_RESTORE_PENDING_KEY), pending);
-    list->n_marks = 1;
+    list->has_restore_marks = true;
 }
 
 static void close_topic(struct rw_planning *p, struct rw_planned_topic *t,
@@ -203,7 +203,6 @@ static void close_topic(struct rw_planning *p, struct rw_planned_topic *t,
     set_state(p, &t->gets, RW_STR_LIT("0"), largest.p ? largest : RW_STR_LIT(RW_RESTORE_INHERITS));
     rw_planning_set(p, &t->gets, RW_STR_LIT(RW_RESTORE_ORIGIN_KEY),
                     rw_str(rw_planning_text(p, "%s,%s", id, source->moment)));
-    t->gets.n_marks++;
 }
 
 void rw_planning_open_topic(struct rw_planning *p, size_t topic)
@@ -283,7 +282,7 @@ static void begin_mirroring(struct rw_planning *p, struct rw_planned_topic *t)
     rw_planning_set(p, &t->gets, RW_STR_LIT(RW_MIRROR_SOURCE_KEY), rw_str(p->saved->brokers));
     rw_planning_set(p, &t->gets, RW_STR_LIT(RW_MIRROR_CURRENT_KEY),
                     rw_str(rw_planning_text(p, "%" PRId64, current_ms)));
-    t->gets.n_marks = 0; /* a mirror cannot do without them */
+    t->gets.has_restore_marks = false; /* the topic stays closed until it is promoted */
 }
 
 void rw_planning_mirror_topic(struct rw_planning *p, size_t topic)
@@ -323,7 +322,7 @@ static void keep_restoring(struct rw_planning *p, struct rw_planned_topic *t)
         const struct rw_str value = rw_known_own(t->was->settings, marks[i]);
         if (value.p)
             rw_planning_set(p, &t->gets, rw_str(marks[i]), value);
-        t->gets.n_marks += value.p != NULL;
+        t->gets.has_restore_marks |= value.p != NULL;
     }
     rw_planning_warn(p,
                      "%s was being restored, and rejects writes until rollway cluster %s has "

@@ -90,43 +90,22 @@ static int add_user(struct rw_restore *r, const struct rw_user_scram_credential_
 
 /* ---- topics and settings ---- */
 
-/* With the first n of its settings. */
-static int send_settings(struct rw_restore *r, const struct rw_action *action, size_t n,
+int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
                          struct rw_arena *arena)
 {
     struct rw_admin *a = r->caller->admin;
     const struct rw_str name = action->of.name.n ? action->of.name : RW_STR_LIT("all brokers");
+    const int32_t n = (int32_t)action->settings.n;
     if (action->kind == RW_DO_CREATE) {
         const struct rw_planned_topic *t = &r->plan.topics[action->topic];
         const struct rw_topic_spec topic = {name, t->was->n_partitions, (int16_t)t->replicas,
-                                            action->settings.at, (int32_t)n};
+                                            action->settings.at, n};
         return rw_admin_demand(a, RW_CONTROLLER, rw_build_create_topics(arena, &topic, 1, false),
                                t->is->name, NULL);
     }
     const char *what = rw_arena_printf(arena, "the settings of %.*s", name.n, name.p);
-    return what ? rw_admin_alter_settings(a, action->of, action->settings.at, (int32_t)n, what,
-                                          arena)
+    return what ? rw_admin_alter_settings(a, action->of, action->settings.at, n, what, arena)
                 : rw_restore_no_memory(r);
-}
-
-/* A node of 0.4.0 refuses the marks. The topic is then only closed, as that release does it. If
- * that node is the controller of a newer broker, it has created the topic without any rollway.*
- * key. */
-int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
-                         struct rw_arena *arena)
-{
-    const struct rw_planned_settings *all = &action->settings;
-    struct rw_action sent = *action;
-    int rc = send_settings(r, action, all->n, arena);
-    if (!rc || all->n_marks == 0)
-        return rc;
-    if (action->kind == RW_DO_CREATE && rw_restore_err(r)->kafka == RW_KERR_UNKNOWN_SERVER_ERROR) {
-        sent.kind = RW_DO_CONFIGURE;
-        rc = send_settings(r, &sent, all->n, arena);
-    }
-    return rc && rw_restore_err(r)->kafka == RW_KERR_INVALID_CONFIG
-               ? send_settings(r, &sent, all->n - all->n_marks, arena)
-               : rc;
 }
 
 /* A cluster stores Kafka's settings before our own, and a topic that is closed but not yet marked
@@ -140,9 +119,7 @@ static int mark_and_configure(struct rw_restore *r, const struct rw_action *acti
         if (rw_str_is(all->at[i].name, RW_RESTORE_PENDING_KEY))
             rc = rw_admin_alter_settings(r->caller->admin, action->of, &all->at[i], 1,
                                          r->plan.topics[action->topic].is->name, arena);
-    return rc && rw_restore_err(r)->kafka != RW_KERR_INVALID_CONFIG
-               ? rc
-               : rw_restore_configure(r, action, arena);
+    return rc ? rc : rw_restore_configure(r, action, arena);
 }
 
 static int create_topic(struct rw_restore *r, const struct rw_action *action,
@@ -172,7 +149,7 @@ static int open_topic(struct rw_restore *r, const struct rw_action *action, stru
                                  {key, RW_STR_NULL}};
     struct rw_action opening = *action;
     if (pending.n > 0)
-        opening.settings = (struct rw_planned_settings){settings, RW_COUNT(settings), 1};
+        opening.settings = (struct rw_planned_settings){settings, RW_COUNT(settings), true};
     return rw_restore_configure(r, &opening, arena);
 }
 
@@ -378,7 +355,7 @@ int rw_restore_act(struct rw_restore *r, size_t first, size_t end)
         if (action->kind == RW_DO_COPY_RECORDS &&
             (rc || i + 1 == end || action[1].kind != RW_DO_COPY_RECORDS))
             rc = rw_restore_await_records(r, rc);
-        if (!rc && action->of.type == RW_RESOURCE_TOPIC && action->settings.n_marks > 0)
+        if (!rc && action->of.type == RW_RESOURCE_TOPIC && action->settings.has_restore_marks)
             n_closed += opens ? -1 : 1;
         if (opens && !rw_str_is(r->plan.topics[action->topic].largest_batch, "0"))
             last_opened = action->of.name.p;

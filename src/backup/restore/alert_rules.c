@@ -58,11 +58,8 @@ static bool restore_group(struct rw_restore *r, const struct rw_alert_record *re
 {
     const bool is_marked = had_password(record->value);
     void *response = NULL;
-    int rc = send_group(r, record, is_marked ? RW_BOOK_RESTORE_WITH_PASSWORD : RW_BOOK_RESTORE,
-                        &response);
-    /* A broker of 0.4.0 knows neither that action nor the mark. */
-    if (!rc && is_marked && ((const struct rw_alert_rules_response *)response)->status == 400)
-        rc = send_group(r, record, RW_BOOK_RESTORE, &response);
+    const int rc = send_group(
+        r, record, is_marked ? RW_BOOK_RESTORE_WITH_PASSWORD : RW_BOOK_RESTORE, &response);
     const struct rw_alert_rules_response *out = response;
     if (!rc && (out->status == 202 || out->status == 409))
         return true;

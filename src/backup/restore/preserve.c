@@ -6,8 +6,8 @@
  * accepts a restored batch only in a closed topic and at its log end offset, so an empty batch that
  * is acknowledged there seals the partition.
  *
- * Records can still follow the seal: an older broker appends dead letters, or an operator opens the
- * topic for a while. So all partitions are sealed and read again, until a pass finds no record.
+ * Records can still follow the seal if an operator opens the topic for a while. So all partitions
+ * are sealed and read again, until a pass finds no record.
  */
 #include "backup/restore/steps.h"
 
