@@ -39,7 +39,6 @@ struct rw_search_progress {
     uint64_t granules_read, granules_cached, granules_counted;
     uint64_t skipped_by_time, skipped_by_words, skipped_by_labels; /* granules */
     uint64_t work_us, elapsed_us;
-    uint64_t records_held_back;    /* offsets from the last stable one to the high watermark */
-    uint64_t records_undecoded;    /* they name a schema, but were searched as they are stored */
-    uint64_t partitions_undecoded; /* they have subjects, but their leader is of an older release */
+    uint64_t records_held_back; /* offsets from the last stable one to the high watermark */
+    uint64_t records_undecoded; /* they name a schema, but were searched as they are stored */
 };

@@ -328,7 +328,7 @@ static void search_ended(void *arg, const struct rw_err *err)
     const struct rw_search_progress *progress = rw_search_progress(e->search);
     if (!err && progress->records_held_back > 0)
         e->result.warning = "an open transaction holds records back from its search";
-    else if (!err && (progress->records_undecoded > 0 || progress->partitions_undecoded > 0))
+    else if (!err && progress->records_undecoded > 0)
         e->result.warning = "its search has met records with schemas that it could not decode";
     else if (!err && progress->partitions == 0 && progress->skipped_by_time == 0)
         e->result.warning =

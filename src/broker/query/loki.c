@@ -287,8 +287,6 @@ static void search_ended(void *arg, const struct rw_err *err)
         l->cost.records_held_back = cost->records_held_back;
     if (cost->records_undecoded > l->cost.records_undecoded)
         l->cost.records_undecoded = cost->records_undecoded;
-    if (cost->partitions_undecoded > l->cost.partitions_undecoded)
-        l->cost.partitions_undecoded = cost->partitions_undecoded;
     l->cost.elapsed_us += cost->elapsed_us;
     l->search = NULL;
     if (err)

@@ -155,10 +155,8 @@ static void send_frame(void *arg)
  * is repeated when the number has doubled, or a topic of such records would drown the others. */
 static void warn_of_undecoded(struct rw_loki *l)
 {
-    const struct rw_search_progress *all = rw_search_progress(l->search);
-    const struct rw_search_progress told = {.records_undecoded = all->records_undecoded,
-                                            .partitions_undecoded = all->partitions_undecoded};
-    const uint64_t n = told.records_undecoded + told.partitions_undecoded;
+    const uint64_t n = rw_search_progress(l->search)->records_undecoded;
+    const struct rw_search_progress told = {.records_undecoded = n};
     char warning[RW_WARNING_SIZE], frame[RW_WARNING_SIZE + 200];
     if (n < l->undecoded_told) /* it has begun again, with other leaders */
         l->undecoded_told = 0;

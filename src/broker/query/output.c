@@ -320,10 +320,6 @@ bool rw_result_warning(const struct rw_search_progress *progress, char ret_text[
     add_warning(ret_text, progress->records_undecoded,
                 "record was not decoded, because its schema is unknown or does not fit it",
                 "records were not decoded, because their schemas are unknown or do not fit them");
-    add_warning(ret_text, progress->partitions_undecoded,
-                "partition with schemas was not decoded, because its leader runs an older release",
-                "partitions with schemas were not decoded, because their leaders run an older "
-                "release");
     return ret_text[0] != 0;
 }
 

@@ -4,10 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "base/mem.h"
-#include "broker/registry/schemas.h"
 #include "broker/route/versions.h"
 #include "line/text.h"
-#include "meta/schemas.h"
 
 enum { ANSWER_US = 10000000, FAREWELL_US = 1000000 };
 
@@ -229,10 +227,6 @@ static bool add_partition(const struct planning *p, const struct rw_meta_topic *
         l->request.n_topics++;
     }
     end[-1].partitions[end[-1].n_partitions++] = index;
-    const struct rw_shard *s = p->search->shard;
-    l->n_undecoded += !is_this_broker(l) &&
-                      !rw_meta_knows_schemas(rw_meta_broker(&s->view->meta, l->id)) &&
-                      rw_schemas_topic_has_subjects(s->broker, rw_str(t->name));
     if (l->n_partitions++ == 0)
         snprintf(l->partitions, sizeof(l->partitions), "%.100s-%" PRId32, t->name, index);
     return true;

@@ -13,7 +13,6 @@ struct rw_subquery {
     int32_t id;
     char partitions[160]; /* for people: "logs-2 and 3 more partitions" */
     size_t n_partitions;
-    size_t n_undecoded; /* of them: they have subjects, and its release decodes nothing */
     struct rw_arena plan;
     struct rw_search_share_request request;
 

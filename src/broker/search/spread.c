@@ -119,10 +119,8 @@ static void sum_up_progress(struct rw_search *search)
 {
     const struct rw_leaders *all = &search->spread->leaders;
     struct rw_search_progress sum = {0};
-    for (size_t i = 0; i < all->n; i++) {
+    for (size_t i = 0; i < all->n; i++)
         rw_search_progress_add(&sum, &all->at[i]->progress);
-        sum.partitions_undecoded += all->at[i]->n_undecoded;
-    }
     rw_run_set_progress(search->run, &sum);
 }
 

@@ -6,7 +6,7 @@
  *   the same, behind a port mapping              its advertised URL, or as above with a warning
  *   responds in HTTP                             the address that was dialed
  *   has HTTP turned off                          an error
- *   is older than 0.6.0                          the default port, with a warning
+ *   does not report its port                     an error
  *   none: connection refused, not on port 9092   an error
  *   none, for any other reason                   the default port, with a warning
  *
@@ -48,10 +48,11 @@ static int take_response(struct rw_cli_client *c, const struct rw_describe_clust
     if (m->http_port == 0)
         return rw_client_fail(&c->err, RW_E_REFUSED, "the broker at %s:%u has HTTP turned off",
                               call->host, dialed_port);
-    if (m->http_port < 0 || m->http_port > UINT16_MAX) {
-        warn_of_guess(c, call, "this broker version does not report its port");
-        return RW_OK;
-    }
+    if (m->http_port < 0 || m->http_port > UINT16_MAX)
+        return rw_client_fail(&c->err, RW_E_REFUSED,
+                              "the broker at %s:%u reports no HTTP port, so it is Apache Kafka or "
+                              "older than Rollway 0.6.0: set --url",
+                              call->host, dialed_port);
     call->port = (uint16_t)m->http_port;
     call->is_secure |= m->http_is_secure;
     if (m->listener_port == dialed_port)
