@@ -8,7 +8,7 @@ struct rw_disk {
     int64_t room; /* until producers are slowed down or refused; 0 or less: it is full */
 };
 
-/* From a DescribeLogDirs with include_room. Apache Kafka and version 0.2.0 pass over that field,
+/* From a DescribeLogDirs with include_room. Apache Kafka's brokers pass over that field,
  * and tell only what is free. */
 static inline struct rw_disk rw_disk_told(const struct rw_describe_log_dirs_response *m)
 {

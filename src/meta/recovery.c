@@ -72,7 +72,7 @@ static int32_t latest_epoch(const rw_log_report *log)
     return log->n_epoch_ends > 0 ? log->epoch_ends[0].epoch : -1;
 }
 
-/* Version 0.5.0 reports a log without epochs as RW_LOG_KNOWN. */
+/* A short or unfit log may lack epochs too, though its state is not RW_LOG_UNPROVEN. */
 static bool knows_epochs(const rw_log_report *log)
 {
     return log->log_state != RW_LOG_UNPROVEN &&

@@ -52,7 +52,7 @@ const struct rw_raft_voters *rw_raft_found_voters(struct rw_raft *r)
 {
     if (!rw_raft_is_unfounded(r) || r->n_peers == 1)
         return NULL;
-    /* A voter that does not name its disk is an earlier version, or Apache Kafka. */
+    /* A voter that does not name its disk is Apache Kafka. */
     for (size_t i = 0; i < r->n_peers; i++)
         if (r->peers[i].has_granted && rw_uuid_is_zero(r->peers[i].key.directory))
             return NULL;

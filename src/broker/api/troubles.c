@@ -70,7 +70,7 @@ static void add_if_alone(struct rw_request *req)
         add_rows(req, &row, 1);
 }
 
-/* ---- warnings; version 0.4.0 would take them for problems if they were among the troubles ---- */
+/* ---- warnings; a command takes every trouble that it does not know for a problem ---- */
 
 typedef struct rw_describe_cluster_response_part warning_out;
 

@@ -66,7 +66,7 @@ static void add_topic(struct rw_state_gathering *g, const struct rw_meta_topic *
         .configs = new_rows(g, t->n_configs, sizeof(*to->configs)),
         .partitions = new_rows(g, (size_t)t->n_partitions, sizeof(*to->partitions))};
     for (size_t i = 0; to->configs && !g->code && i < t->n_configs; i++)
-        if (!rw_str_is(t->configs[i].name, RW_RESTORED_ENDS_KEY) && /* older releases refuse them */
+        if (!rw_str_is(t->configs[i].name, RW_RESTORED_ENDS_KEY) && /* not for a restored topic */
             !rw_str_is(t->configs[i].name, RW_LOGS_MARK))
             to->configs[to->n_configs++] = (struct rw_cold_state_config){
                 copy_of(g, t->configs[i].name), copy_of(g, t->configs[i].value)};

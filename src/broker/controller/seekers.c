@@ -43,7 +43,7 @@ static bool follows(const struct rw_raft *raft)
     return raft->role == RW_RAFT_FOLLOWER && raft->has_fetched;
 }
 
-/* Apache Kafka and version 0.2.0 take it for the heartbeat of a broker that does not exist. */
+/* Apache Kafka takes it for the heartbeat of a broker that does not exist. */
 static void tell_leader(struct rw_timer *t)
 {
     struct rw_controller *c = RW_CONTAINER(t, struct rw_controller, seekers.timer);

@@ -1,6 +1,6 @@
 /*
- * Fetches all that another controller has intact of the metadata log. A node of this version
- * answers whatever its role; Apache Kafka and earlier versions answer only while they lead.
+ * Fetches all that another controller has intact of the metadata log. A Rollway node answers
+ * whatever its role; an Apache Kafka node answers only while it leads.
  */
 #pragma once
 

@@ -107,7 +107,7 @@ static void take_answer(struct rw_repair *r)
         return;
     }
     r->committed = committed_at_both(r, row);
-    /* A node of 0.4.0 does not say. */
+    /* An Apache Kafka broker does not say. */
     r->dropped_below = row->from_offset >= 0 ? row->from_offset : INT64_MAX;
     r->source = row->is_former_copy ? RW_FROM_FORMER_COPY : RW_FROM_REPLICA;
     if (!rw_repair_receive(r, rw_slice(row->records.p, row->records.n)))

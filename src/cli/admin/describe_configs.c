@@ -163,7 +163,7 @@ static int join(struct rw_describe_configs_response_resource *r,
     int32_t n = 0;
     for (int32_t i = 0; i < r->n_configs + more->n_configs; i++) {
         all[n] = i < r->n_configs ? r->configs[i] : more->configs[i - r->n_configs];
-        bool is_new = true; /* an older broker lists them anyway */
+        bool is_new = true; /* the first response may list it already */
         for (int32_t k = 0; i >= r->n_configs && k < r->n_configs; k++)
             is_new &= !rw_str_eq(all[k].name, all[n].name);
         n += is_new && (i < r->n_configs || all[n].config_source == RW_SOURCE_TOPIC ||

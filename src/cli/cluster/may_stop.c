@@ -99,7 +99,7 @@ static bool has_all_metadata(const struct inquiry *q, const struct rw_patient *p
         return false;
     if (p->told->metadata_offset >= 0)
         return p->told->metadata_offset >= q->facts.quorum.committed;
-    /* Apache Kafka and version 0.2.0 do not tell, but the quorum knows what they have fetched. */
+    /* Apache Kafka's nodes do not tell, but the quorum knows what they have fetched. */
     for (int32_t i = 0; i < q->facts.quorum.n; i++)
         if (q->facts.quorum.members[i].id == p->id && q->facts.quorum.members[i].lag == 0)
             return true;
