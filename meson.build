@@ -1,5 +1,5 @@
 project('rollway', 'c',
-  version: '0.6.0', license: 'Apache-2.0', meson_version: '>=1.0',
+  version: '0.7.0', license: 'Apache-2.0', meson_version: '>=1.0',
   default_options: ['c_std=gnu17', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
 # What only other parts need is not asked for. A subproject has no program.
 parts = get_option('parts')
