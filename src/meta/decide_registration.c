@@ -8,6 +8,7 @@
 #include "meta/guards.h"
 #include "meta/plan.h"
 #include "meta/schemas.h"
+#include "meta/too_old.h"
 #include "wire/error.h"
 
 typedef struct rw_broker_registration_request request;
@@ -27,7 +28,7 @@ static bool supports(const request *in, const char *feature, int16_t level)
 }
 
 /* Apache Kafka's brokers, which name no session, may come at any level of Rollway's. */
-static bool is_too_old(const struct rw_meta *meta, const request *in)
+static bool lacks_level(const struct rw_meta *meta, const request *in)
 {
     return meta->level > 0 && supports(in, RW_SESSION_FEATURE, 0) &&
            !supports(in, RW_OWN_FEATURE, meta->level);
@@ -71,7 +72,7 @@ static bool stopped_cleanly(const struct rw_meta_broker *known, const request *i
 }
 
 /* A delayed request of a dead process would make its successor exit. But it cannot name the
- * successor's epoch, which a refusal tells. Kafka and earlier versions name none. */
+ * successor's epoch, which a refusal tells. Apache Kafka's brokers name none. */
 static bool may_be_outdated(const struct rw_meta_broker *known, const request *in)
 {
     return known && known->epoch > 0 && in->replaced_epoch != 0 &&
@@ -98,20 +99,16 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     for (size_t i = 0; i < r->meta->n_features; i++)
         if (!supports(in, r->meta->features[i].name, r->meta->features[i].level))
             return RW_KERR_UNSUPPORTED_VERSION;
-    if (is_too_old(r->meta, in) || rw_meta_would_ignore_guard(r->meta, in) ||
-        rw_meta_would_ignore_mark(r->meta, in))
+    if (rw_registration_is_too_old(in) || lacks_level(r->meta, in) ||
+        rw_meta_would_ignore_guard(r->meta, in) || rw_meta_would_ignore_mark(r->meta, in))
         return RW_KERR_UNSUPPORTED_VERSION;
     if (may_be_outdated(known, in))
         return RW_KERR_DUPLICATE_BROKER_REGISTRATION;
     if (!known || !s || s->has_ended || stopped_cleanly(known, in))
         return 0;
+    if (s->ends_us <= r->now_us)
+        return 0;
     const bool same_disk = rw_uuid_eq(rw_meta_directory_of(r->meta, known->id), directory_in(in));
-    /* An expired session does not prove that the process is gone, and a delayed request of its
-     * predecessor would make it exit. Apache Kafka's brokers are treated as in Kafka. */
-    if (s->ends_us <= r->now_us) {
-        const bool may_be_delayed = same_disk && s->is_heard && supports(in, RW_SESSION_FEATURE, 0);
-        return !may_be_delayed || asks_again(s, in) ? 0 : RW_KERR_DUPLICATE_BROKER_REGISTRATION;
-    }
     /* One that is still starting keeps its id too, or two would take it from each other for ever;
      * but not against its own disk, which only one process can have locked. Nor does one that this
      * controller has never heard: after a power cut of all nodes nobody waits for a session. */

@@ -3,9 +3,12 @@
 
 import contextlib
 import re
+import socket
+import struct
 
 from kit import SPREAD, Cluster, Node, errors, main, new_topic, options, same, scenario, stays, step
-from kit import until, values
+from kit import NAMES, Connection, Skip, until, values
+from kit.checks import PATIENCE
 from kit.clients import Reader, Writer, check
 from kit.node import CLUSTER_ID
 
@@ -126,6 +129,59 @@ def _():
         assert double.produce("t", 1, ["x"], acks=1, ms=500)[0] != "NONE", "it takes a write"
     double.kill()
     check(c, "t", [writer], [reader])
+
+
+def ask_controller(c, api, version, **fields):
+    with Connection((c.controller.host, c.controller.listens["CONTROLLER"])) as connection:
+        return connection.ask(api, version, **fields)
+
+
+def register_broker_9(c, port, **more):
+    """Without `more`, as Rollway 0.5.0 does."""
+    levels = {"metadata.version": 33, "group.version": 1, "share.version": 1,
+              "transaction.version": 2, "rollway.version": 2, "rollway.session.ms": 30000}
+    return ask_controller(
+        c, "BrokerRegistration", 4, broker_id=9, cluster_id=CLUSTER_ID, incarnation_id=b"i" * 16,
+        log_dirs=[b"d" * 16], listeners=[{"name": "INNER", "host": "127.0.0.1", "port": port}],
+        features=[{"name": name, "max_supported_version": n} for name, n in levels.items()], **more)
+
+
+def describe_without_http_port(listener):
+    """Answers the first DescribeCluster request as Rollway 0.5.0 does."""
+    while True:
+        with listener.accept()[0] as peer, peer.makefile("rb") as stream:
+            request = stream.read(int.from_bytes(stream.read(4), "big"))
+            if request[:2] == struct.pack(">h", 60):
+                response = request[4:8] + struct.pack(">BihBBiBiB", 0, 0, 0, 0, 1, 9, 1, 0, 0)
+                return peer.sendall(struct.pack(">i", len(response)) + response)
+
+
+@scenario("a broker older than 0.6.0 cannot register, and a new broker does not start beside one")
+def _():
+    if options.secured or (options.controller, options.brokers) != ("rollway", "rollway"):
+        raise Skip("it imitates Rollway's plaintext requests")
+    upgrade_path = "upgrade all nodes to 0.6.0 first, or stop all nodes"
+    c = Cluster(size=1)
+    c[1].stop()
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        listener.settimeout(PATIENCE)
+        port = listener.getsockname()[1]
+        same("UNSUPPORTED_VERSION", NAMES[register_broker_9(c, port)["error_code"]])
+        c.controller.says(upgrade_path)
+
+        step("broker 9 is a member already")
+        epoch = register_broker_9(c, port, replaced_epoch=-1)["broker_epoch"]
+        told = ask_controller(c, "BrokerHeartbeat", 1, broker_id=9, broker_epoch=epoch,
+                              current_metadata_offset=epoch)
+        same((0, False), (told["error_code"], told["is_fenced"]))
+        c[1].start()
+        describe_without_http_port(listener)
+        c[1].ends_saying(upgrade_path)
+
+    step("the registration of a stopped old broker is no obstacle")
+    c[1].start()
+    c[1].says("server.*ready")
+    c.create("t", [(1,)], min_insync_replicas=1)
 
 
 main()

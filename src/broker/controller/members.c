@@ -10,6 +10,7 @@
 #include "meta/links.h"
 #include "meta/rollback.h"
 #include "meta/schemas.h"
+#include "meta/too_old.h"
 
 #define LOOKS_PER_SESSION 8
 #define LOOK_MAX_US       250000
@@ -261,6 +262,12 @@ static bool has_another_disk(const struct rw_meta_broker *known,
            !rw_uuid_eq(known->directories[0], in->log_dirs[0]);
 }
 
+static void report_too_old(const struct rw_controller *c, int32_t id)
+{
+    rw_diag(c->broker->env->diag, RW_ERROR, "controller", "a broker " RW_TOO_OLD_TEXT,
+            rw_kv_int("broker", id));
+}
+
 int rw_members_register(struct rw_controller *c, struct rw_controller_request *a)
 {
     const struct rw_broker_registration_request *in = a->base.body;
@@ -280,6 +287,8 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_request *a
     const size_t n_before = list.n;
     if (rc == RW_OK)
         rc = rw_decide_registration(&r, is_own, in, a->base.response, &list);
+    if (rw_registration_is_too_old(in))
+        report_too_old(c, in->broker_id);
     const struct rw_guard *ignored = rw_meta_would_ignore_guard(&c->image, in);
     if (rc == RW_OK && list.n == n_before && ignored)
         rw_diag(c->broker->env->diag, RW_WARN, "controller", ignored->warning,
@@ -319,6 +328,10 @@ int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_request *
     struct rw_broker_heartbeat_response *out = a->base.response;
     if (in->n_seekers > 0)
         return rw_seekers_take(c, in);
+    const struct rw_session *s = rw_session_of(&c->sessions, in->broker_id);
+    if ((!s || !s->is_heard) &&
+        rw_heartbeat_is_too_old(rw_meta_broker(&c->image, in->broker_id), in))
+        report_too_old(c, in->broker_id);
     const struct rw_roster r = rw_controller_roster(c);
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};

@@ -82,6 +82,8 @@ bool rw_link_has_started(const struct rw_broker *b);
  * stop. Not after rw_link_leave(). */
 void rw_link_join(struct rw_shard *zero,
                   void (*joined)(struct rw_shard *zero, int code, const struct rw_err *err));
+/* The broker must stop: logs the reason, and passes it to joined(). */
+void rw_link_fail(struct rw_shard *zero, const struct rw_err *err);
 /* One line of words for each thing that is waited for. */
 void rw_link_unready(const struct rw_shard *zero, struct rw_buf *reasons);
 /* Has the controller move this broker's leaders away. left() comes at once, or within half a

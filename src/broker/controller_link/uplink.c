@@ -115,6 +115,11 @@ void rw_uplink_fail(struct rw_uplink *u, int code, const char *format, ...)
         u->member.joined(u->zero, code, &err);
 }
 
+void rw_link_fail(struct rw_shard *zero, const struct rw_err *err)
+{
+    rw_uplink_fail(zero->broker->uplink, err->code, "%s", err->text);
+}
+
 void rw_uplink_fail_as_stranger(struct rw_uplink *u)
 {
     rw_uplink_fail(u, RW_E_INVAL,

@@ -1,16 +1,20 @@
 /*
- * A round asks the next few brokers that serve, by a tagged field of ApiVersions. Apache Kafka and
- * version 0.2.0 answer without it. What a round has heard replaces what was known; when nobody has
+ * A round asks the next few brokers that serve, by a tagged field of ApiVersions. Apache Kafka's
+ * brokers answer without it. What a round has heard replaces what was known; when nobody has
  * answered, that stays.
+ *
+ * The round also checks that these brokers are not too old for this cluster (meta/too_old.h).
  */
 #include "broker/route/clock_rounds.h"
 
 #include <inttypes.h>
 #include "base/mem.h"
+#include "broker/controller_link/link.h"
 #include "broker/health/troubles.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/store.h"
 #include "broker/peer/peer.h"
+#include "meta/too_old.h"
 #include "wire/messages.h"
 
 enum {
@@ -27,7 +31,8 @@ enum {
 struct clock_probe {
     struct rw_clock_rounds *rounds;
     struct rw_peer *peer;
-    struct rw_peer_request call;
+    int32_t broker_id;
+    struct rw_peer_request release_call, call;
 };
 
 struct rw_clock_rounds {
@@ -36,7 +41,9 @@ struct rw_clock_rounds {
     struct rw_arena arena;
     struct clock_probe questions[ASKED_MAX];
     int64_t started_us, asked_us;
-    size_t others, open, answered, heard;
+    bool is_first;
+    size_t others, asked, answered, heard;
+    size_t open; /* calls: two for each broker that was asked */
     int64_t bases_ms[ASKED_MAX];
 };
 
@@ -62,6 +69,7 @@ static void end_round(struct rw_clock_rounds *r)
     if (r->answered > 0 || is_alone)
         rw_clocks_heard(clocks, r->bases_ms, r->heard);
     report_difference(r);
+    r->is_first = false;
     const bool is_whole = r->others > 0 && (r->answered == r->others || r->answered == ASKED_MAX);
     rw_timer_start_in(r->zero->loop, &r->timer, is_whole ? EVERY_US : AGAIN_US);
 }
@@ -81,15 +89,46 @@ static void question_answered(struct rw_node_request *c)
         end_round(r);
 }
 
-static void ask_broker(struct rw_clock_rounds *r, const char *host, uint16_t port)
+/* An old broker that joins later must not make those that already serve exit. */
+static void report_too_old(const struct rw_clock_rounds *r, int32_t id)
+{
+    struct rw_err err;
+    rw_err_set(&err, RW_E_UNSUPPORTED, "broker %d " RW_TOO_OLD_TEXT, id);
+    if (r->is_first)
+        rw_link_fail(r->zero, &err);
+    else
+        rw_diag(r->zero->env->diag, RW_ERROR, "link", err.text);
+}
+
+static void check_release(struct rw_node_request *c)
+{
+    const struct clock_probe *q = RW_CONTAINER(c, struct clock_probe, release_call.base);
+    struct rw_clock_rounds *r = q->rounds;
+    const struct rw_meta_broker *b = rw_meta_broker(&r->zero->view->meta, q->broker_id);
+    if (c->code == RW_OK && rw_description_is_too_old(b, c->response))
+        report_too_old(r, q->broker_id);
+    if (--r->open == 0)
+        end_round(r);
+}
+
+static void ask_broker(struct rw_clock_rounds *r, int32_t id, const char *host, uint16_t port)
 {
     const struct rw_api_versions_request in = {.client_software_name = RW_STR_LIT("rollway"),
                                                .client_software_version = RW_STR_LIT("clock"),
                                                .wants_clock = true};
-    struct clock_probe *q = &r->questions[r->open++];
+    struct rw_describe_cluster_request describe;
+    rw_describe_cluster_request_init(&describe);
+    describe.include_http = true;
+    struct clock_probe *q = &r->questions[r->asked++];
+    r->open += 2;
+    q->broker_id = id;
+    q->release_call =
+        (struct rw_peer_request){.base = {RW_API_DESCRIBE_CLUSTER, 0, &describe, &r->arena,
+                                          ANSWER_US, .done = check_release}};
     q->call = (struct rw_peer_request){.base = {RW_API_API_VERSIONS, API_VERSION, &in, &r->arena,
                                                 ANSWER_US, .done = question_answered}};
     rw_peer_aim(q->peer, host, port);
+    rw_peer_call(q->peer, &q->release_call);
     rw_peer_call(q->peer, &q->call);
 }
 
@@ -102,16 +141,16 @@ static void begin_round(struct rw_timer *t)
     while (first < meta->n_brokers && meta->brokers[first].id <= self)
         first++;
     rw_arena_reset(&r->arena);
-    r->others = r->answered = r->heard = 0;
+    r->others = r->asked = r->answered = r->heard = 0;
     r->asked_us = rw_mono_us(r->zero->env->clock);
     for (size_t i = 0; i < meta->n_brokers; i++) {
         const struct rw_meta_broker *b = &meta->brokers[(first + i) % meta->n_brokers];
         const char *host = NULL;
         uint16_t port = 0;
         r->others += b->id != self;
-        if (b->id != self && !b->fenced && r->open < ASKED_MAX &&
+        if (b->id != self && !b->fenced && r->asked < ASKED_MAX &&
             rw_view_peer_address(r->zero, b->id, &host, &port))
-            ask_broker(r, host, port);
+            ask_broker(r, b->id, host, port);
     }
     if (r->open == 0)
         end_round(r);
@@ -122,8 +161,10 @@ int rw_clock_rounds_start(struct rw_shard *zero)
     struct rw_clock_rounds *r = zero->broker->store->clock_rounds = rw_alloc(sizeof(*r));
     if (!r)
         return RW_E_NOMEM;
-    *r = (struct rw_clock_rounds){
-        .zero = zero, .timer.fire = begin_round, .started_us = rw_shard_now_us(zero)};
+    *r = (struct rw_clock_rounds){.zero = zero,
+                                  .is_first = true,
+                                  .timer.fire = begin_round,
+                                  .started_us = rw_shard_now_us(zero)};
     rw_arena_init(&r->arena, 0);
     for (size_t i = 0; i < ASKED_MAX; i++) {
         r->questions[i] = (struct clock_probe){.rounds = r, .peer = rw_peer_new(zero, "clock")};

@@ -138,19 +138,6 @@ static void a_late_registration_does_not_displace_a_process_that_starts(void **t
     assert_int_equal(register_with(c, next), 0);
 }
 
-static void nor_one_whose_session_has_expired(void **test_state)
-{
-    struct cluster *c = *test_state;
-    struct rw_broker_registration_request in = registration(c, 1);
-    struct rw_broker_registration_request_feature features[16] = {
-        {RW_STR_LIT(RW_SESSION_FEATURE), 0, 1500}};
-    memcpy(features + 1, in.features, (size_t)in.n_features++ * sizeof(*features));
-    in.features = features;
-    crash(c, 1);
-    assert_int_equal(register_with(c, in), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
-    assert_int_equal(register_with(c, in), 0); /* a retry shows that its sender is alive */
-}
-
 static void nor_do_several_late_ones_that_name_an_older_epoch(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -245,7 +232,6 @@ int main(void)
         WITH(three_brokers, an_unclean_election_prefers_a_disk_with_records),
         WITH(three_brokers, a_new_process_is_taken_where_the_old_one_has_surely_ended),
         WITH(three_brokers, a_late_registration_does_not_displace_a_process_that_starts),
-        WITH(three_brokers, nor_one_whose_session_has_expired),
         WITH(three_brokers, nor_do_several_late_ones_that_name_an_older_epoch),
         WITH(three_brokers, a_leader_stops_when_all_know_its_successor),
         WITH(no_brokers, a_node_alone_gets_a_new_epoch_only_after_a_crash),

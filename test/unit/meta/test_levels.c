@@ -1,5 +1,6 @@
 /* Rollway's own feature level: when it is raised, and whom it keeps out. */
 #include "cluster.h"
+#include "meta/too_old.h"
 
 static struct rw_broker_registration_request with_level(struct cluster *c, int32_t id,
                                                         int16_t level)
@@ -14,15 +15,14 @@ static struct rw_broker_registration_request with_level(struct cluster *c, int32
         features[in.n_features++] =
             (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_OWN_FEATURE), 0, level};
     in.features = features;
+    in.replaced_epoch = broker(c, id) ? broker(c, id)->epoch : -1;
     return in;
 }
 
 static void upgrade(struct cluster *c, int32_t id)
 {
     crash(c, id);
-    const struct rw_broker_registration_request in = with_level(c, id, RW_LEVEL_LATEST);
-    assert_int_equal(register_with(c, in), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
-    assert_int_equal(register_with(c, in), 0);
+    assert_int_equal(register_with(c, with_level(c, id, RW_LEVEL_LATEST)), 0);
 }
 
 static int16_t review(struct cluster *c)
@@ -87,6 +87,38 @@ static void it_keeps_older_programs_out_and_lets_apache_kafka_in(void **test_sta
     assert_int_equal(register_with(c, registration(c, 6)), 0);
 }
 
+static void a_broker_before_0_6_0_cannot_register_at_any_level(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct rw_broker_registration_request old = with_level(c, 4, RW_LEVEL_LATEST);
+    old.replaced_epoch = 0;
+    assert_int_equal(register_with(c, old), RW_KERR_UNSUPPORTED_VERSION);
+    assert_null(broker(c, 4));
+    assert_int_equal(register_with(c, with_level(c, 4, RW_LEVEL_LATEST)), 0);
+    assert_int_equal(register_with(c, registration(c, 5)), 0); /* as Apache Kafka */
+}
+
+static void a_running_broker_before_0_6_0_is_told_from_apache_kafka(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct rw_broker_heartbeat_request heartbeat;
+    struct rw_describe_cluster_response description;
+    rw_broker_heartbeat_request_init(&heartbeat);
+    rw_describe_cluster_response_init(&description);
+    struct rw_broker_registration_request kafka = registration(c, 4);
+    for (int32_t i = 0; i < kafka.n_features; i++)
+        kafka.features[i].max_supported_version++;
+    assert_int_equal(register_with(c, kafka), 0);
+    upgrade(c, 1);
+    assert_false(rw_heartbeat_is_too_old(broker(c, 4), &heartbeat));
+    assert_false(rw_description_is_too_old(broker(c, 4), &description));
+    assert_true(rw_heartbeat_is_too_old(broker(c, 1), &heartbeat));
+    assert_true(rw_description_is_too_old(broker(c, 1), &description));
+    heartbeat.drained_id = description.http_port = 0;
+    assert_false(rw_heartbeat_is_too_old(broker(c, 1), &heartbeat));
+    assert_false(rw_description_is_too_old(broker(c, 1), &description));
+}
+
 static void a_snapshot_has_it_in_a_record_that_apache_kafka_takes(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -107,6 +139,8 @@ int main(void)
         WITH(three_brokers, the_level_waits_for_every_broker_and_voter),
         WITH(three_brokers, an_operator_raises_it_and_cannot_lower_it),
         WITH(three_brokers, it_keeps_older_programs_out_and_lets_apache_kafka_in),
+        WITH(three_brokers, a_broker_before_0_6_0_cannot_register_at_any_level),
+        WITH(three_brokers, a_running_broker_before_0_6_0_is_told_from_apache_kafka),
         WITH(three_brokers, a_snapshot_has_it_in_a_record_that_apache_kafka_takes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,8 +39,8 @@ static void restart_with(struct cluster *c, int32_t id, bool cleanly, int16_t in
     in.n_features += n;
     in.previous_broker_epoch = cleanly ? broker(c, id)->epoch : -1;
     rw_session_of(&c->sessions, id)->ends_us = c->now_us;
-    if (register_with(c, in))
-        assert_int_equal(register_with(c, in), 0);
+    in.replaced_epoch = broker(c, id)->epoch;
+    assert_int_equal(register_with(c, in), 0);
     assert_false(heartbeat(c, id, false).is_fenced);
 }
 
