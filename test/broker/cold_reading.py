@@ -251,7 +251,7 @@ def _():
         for more in [], ["-g", "g"]:
             done = b.try_rollway("consume", "t", "-e", "--timeout", "2s", *more)
             same((3, ""), (done.returncode, done.stdout), done.stderr)
-        for sender, end in (b"other", 100), (b"rollway", -1):  # 0.2.0 would skip to that end
+        for sender, end in (b"other", 100), (b"rollway", -1):  # see wire/own_reader.h
             got = b.ask("Fetch", 12, sender=sender, **fetch_request("t"))
             (row,) = got["responses"][0]["partitions"]
             same((end, end), (row["high_watermark"], row["last_stable_offset"]))
