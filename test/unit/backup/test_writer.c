@@ -31,7 +31,7 @@ static struct {
     int32_t leaders[FAKE_PARTITIONS];
     enum fault fault;
     int fault_at; /* the number of a Produce, from 1 */
-    int n_markers, n_empty;
+    int n_markers;
     unsigned most_in_flight;
     bool rejects_markers;
 } m;
@@ -60,7 +60,6 @@ static int16_t append(int32_t node, const struct rw_produce_request_partition *r
         assert_int_equal(b.max_timestamp, row->index);
     m.ends[row->index] = rw_batch_last_offset(&b) + 1;
     m.n_markers += rw_batch_is_gap_marker(&b, row->records.p);
-    m.n_empty += b.records_count == 0;
     return strikes(TIMEOUT_AFTER_APPEND) ? RW_KERR_REQUEST_TIMED_OUT : RW_KERR_NONE;
 }
 
@@ -272,16 +271,14 @@ static void a_missing_leader_fails_only_its_partitions(void **state)
     }
 }
 
-static void an_older_broker_gets_empty_batches_until_it_is_upgraded(void **state)
+static void a_rejected_gap_marker_is_an_error(void **state)
 {
     (void)state;
     begin(FAULTS, 0);
+    assert_int_equal(write_all(1, 0), 1);
+    assert_int_equal(m.n_markers, FAKE_PARTITIONS);
     m.rejects_markers = true;
-    assert_int_equal(write_all(1, 0), 2);
-    m.rejects_markers = false;
-    m.broker.now_us += INT64_C(3600000000);
-    assert_int_equal(write_all(2, 0), 1);
-    assert_true(m.n_empty == FAKE_PARTITIONS && m.n_markers == FAKE_PARTITIONS);
+    assert_int_equal(write_all(2, 0), 0);
     end();
 }
 
@@ -294,7 +291,7 @@ int main(void)
         cmocka_unit_test(a_throttle_may_outlast_the_request_timeout),
         cmocka_unit_test(nothing_is_written_behind_foreign_records),
         cmocka_unit_test(a_missing_leader_fails_only_its_partitions),
-        cmocka_unit_test(an_older_broker_gets_empty_batches_until_it_is_upgraded),
+        cmocka_unit_test(a_rejected_gap_marker_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
