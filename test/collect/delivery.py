@@ -9,7 +9,7 @@ import subprocess
 from kit import Broker, free_port, here, main, numbered, same, scenario, until
 from kit.collector import Collector, append
 from kit.disks import small_disk
-from kit.needs import need, need_root
+from kit.needs import need, need_mount_over, need_root
 from kit.permits import PLAIN_MODULE
 from kit.power import Power
 from kit.process import write_file
@@ -84,6 +84,7 @@ def _():
 
 @scenario("power cuts of its host lose and repeat nothing")
 def _():
+    need_mount_over("/proc/sys/kernel/random/boot_id")
     broker, wanted = Broker(), []
     c = Collector(broker, here("logs"), start=False)
     os.mkdir(c.data)

@@ -14,7 +14,7 @@ from kit import Cluster, here, main, numbered, same, scenario, spawn, until
 from kit.collector import Collector
 from kit.daemon import Daemon
 from kit.logs import Web
-from kit.needs import need, need_root
+from kit.needs import need, need_mount_over, need_root
 from kit.ports import free_port
 from kit.process import options, scopes, write_file
 from kit.run import Skip
@@ -146,7 +146,7 @@ class Journal:
     """A journald of our own, which has the scenario's folders as /run and /var/log."""
 
     def __init__(self):
-        need_root()
+        need_mount_over("/proc/sys/kernel/random/boot_id")
         need("journalctl", "/lib/systemd/systemd-journald")
         self.folder, self.boots = here("log/journal"), 0
         self.boot()

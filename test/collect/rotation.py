@@ -10,7 +10,7 @@ import time
 
 from kit import Broker, here, main, numbered, same, scenario, until
 from kit.collector import Collector, append
-from kit.needs import need, need_root
+from kit.needs import need, need_mount_over, need_root
 from kit.process import write_file
 from kit.run import Skip
 
@@ -481,10 +481,11 @@ def _():
 
 @scenario("half of the user's watches are left to others, and the other files are polled")
 def _():
-    need_root()
+    limit = "/proc/sys/fs/inotify/max_user_watches"
+    need_mount_over(limit)
     wanted = [line for i in range(20) for line in write(1, f"logs/{i}.log")]
     c = collector(start=False)
-    script = 'mount --bind "$0" /proc/sys/fs/inotify/max_user_watches && exec "$@"'
+    script = f'mount --bind "$0" {limit} && exec "$@"'
     c.wrap = ["unshare", "-m", "sh", "-c", script, write_file(here("limit"), "20")]
     c.start()
     c.reaches(len(wanted))

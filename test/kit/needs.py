@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import subprocess
 
 from .run import Skip
 
@@ -15,6 +16,14 @@ def need(*programs: str) -> None:
 def need_root() -> None:
     if os.geteuid() != 0:
         raise Skip("needs root")
+
+
+def need_mount_over(path: str) -> None:
+    """A bind mount over this path in a mount namespace. Many containers forbid it even to root."""
+    need("unshare")
+    if subprocess.run(["unshare", "-m", "mount", "--bind", path, path],
+                      capture_output=True).returncode:
+        raise Skip(f"no mount namespace in which {path} can be replaced")
 
 
 def sanitizers(program: str) -> list[str]:
