@@ -10,6 +10,8 @@ RW_BIN=${RW_BIN:-$RW_TOP/build/rollway}
 # Other people's clients and jars lie outside the clone, so that a new one need not fetch them again.
 RW_CLIENTS=${ROLLWAY_INTEROP_CACHE:-${XDG_CACHE_HOME:-~/.cache}/rollway/interop}
 export RW_CLIENTS
+# The last release, which script/upgrade starts from and script/lint --tidy compares with.
+export RW_RELEASE_COMMIT=5c695b81
 
 rw_say() { printf '%s\n' "$*"; }
 rw_warn() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
