@@ -52,6 +52,28 @@ compiled_with() { jq -n --arg c "ccache cc $* -o a.o -c ../src/a.c" '[{file: "..
     fails tidy "Division by zero"
 }
 
+@test "clang-tidy: --since spares unchanged files the analyzer, and nothing else" {
+    command -v clang-tidy-14 || command -v clang-tidy || skip "clang-tidy is missing"
+    since() { python3 "$TOP/tools/lint/tidy.py" "$PWD" "--since=$1"; }
+    commit() { git add src && git -c user.name=a -c user.email=a@example.org commit -qm a; }
+    cp "$TOP/.clang-tidy" .
+    echo 'int f(void) { int parts = 0; return 77 / parts; }' >src/a.c
+    compiled_with
+    git init -q
+    commit
+    since HEAD
+    fails tidy "Division by zero"
+    run since 0123abcd
+    [[ $output == *"Division by zero"* ]]
+    echo '#define TWICE(x) x * 2' >>src/a.c
+    run since HEAD
+    [[ $output == *"Division by zero"* ]]
+    commit
+    run since HEAD
+    [[ $output == *bugprone-macro-parentheses* ]]
+    [[ $output != *"Division by zero"* ]]
+}
+
 @test "flake8 and mypy: a setting and an imported file count" {
     command -v flake8 && command -v mypy || skip "flake8 or mypy is missing"
     echo tools/b.py >tools/lint/python_unchecked.txt

@@ -1,5 +1,8 @@
 """clang-tidy (.clang-tidy) on every C file that c_unchecked.txt does not name, and on such headers.
 
+The static analyzer takes four fifths of the time. With --since=COMMIT it runs only on the source
+files that differ from that commit, and the other checks on all.
+
 Needs a build, for the compiler's options and the generated headers (ROLLWAY_BUILD names another
 folder). ROLLWAY_TIDY="FILE..." looks at these only. A clean file is not analysed again until it,
 a file that it includes, an option or the tool changes. ROLLWAY_TIDY_NODES limits how far the
@@ -10,6 +13,7 @@ import os
 import re
 import shlex
 import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import common
@@ -24,6 +28,7 @@ NOT_FOR_ANALYSIS = re.compile(r"-W|-g|-c$|-MD$|-fdiagnostics-color|-fdebug-prefi
 # A third of the analyzer's own limit, at which it takes longer than all builds together.
 NODES = os.environ.get("ROLLWAY_TIDY_NODES", "75000")
 DEPTH = ("-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={NODES}")
+WITHOUT_ANALYZER = "--checks=-clang-analyzer-*"
 TIDY, CLANG = common.llvm_tool("clang-tidy"), common.llvm_tool("clang")
 
 Options = tuple[str, ...]
@@ -43,9 +48,21 @@ def options_of(entry: dict[str, str]) -> Options:
     return tuple(kept)
 
 
+def unchanged_since(top: str, commit: str) -> set[str]:
+    """None is known to be unchanged in a clone that lacks the commit."""
+    def paths(*words: str) -> set[str]:
+        listing = subprocess.run(["git", "-C", top, *words, "--name-only", "-z", commit],
+                                 check=True, capture_output=True, text=True)
+        return set(listing.stdout.split("\0"))
+
+    if subprocess.run(["git", "-C", top, "cat-file", "-e", commit], capture_output=True).returncode:
+        return set()
+    return paths("ls-tree", "-r") - paths("diff", "--no-renames")
+
+
 class Tree:
-    def __init__(self, top: str):
-        self.top = top
+    def __init__(self, top: str, without_analyzer: set[str]):
+        self.top, self.without_analyzer = top, without_analyzer
         self.build = os.path.join(top, os.environ.get("ROLLWAY_BUILD", "build"))
         unchecked = set(common.read(top, UNCHECKED).splitlines())
         self.checked = set(common.files(top, (".c", ".h"))) - unchecked
@@ -61,16 +78,26 @@ class Tree:
     def run(self, *command: str) -> "subprocess.CompletedProcess[str]":
         return subprocess.run(command, cwd=self.build, capture_output=True, text=True)
 
+    def result_of(self, command: list[str], read: list[str]) -> remembered.Result:
+        words = [remembered.version_of(TIDY), *command, *sorted(self.checked.intersection(read))]
+        return remembered.Result(self.top, words, read + self.settings)
+
     def findings(self, source: str, options: Options) -> set[Finding]:
         path = os.path.join(self.top, source)
+        checks = [WITHOUT_ANALYZER] if source in self.without_analyzer else []
+        command = [TIDY, "--quiet", *checks, path, "--", "-w", *DEPTH, *options]
+        # While none of the files that it has read changes, it reads the same ones.
+        listing = remembered.Result(self.top, ["what it reads", *command], [source])
+        if listing.has_passed():
+            if self.result_of(command, listing.path.read_text().splitlines()).has_passed():
+                return set()
         rule = self.run(CLANG, "-M", "-w", *options, path)
         if rule.returncode:
             return {(source, 1, rule.stderr[-300:])}
         names = re.findall(r"(?:\\ |[^\s\\])+", rule.stdout)[1:]
         read = [self.name(name.replace("\\ ", " ")) for name in names]
-        command = [TIDY, "--quiet", path, "--", "-w", *DEPTH, *options]
-        words = [remembered.version_of(TIDY), *command, *sorted(self.checked.intersection(read))]
-        result = remembered.Result(self.top, words, read + self.settings)
+        listing.remember_pass("\n".join(read))
+        result = self.result_of(command, read)
         if result.has_passed():
             return set()
         done = self.run(*command)
@@ -86,7 +113,9 @@ class Tree:
 
 
 def main() -> None:
-    tree = Tree(common.root())
+    top = common.root()
+    since = [word.removeprefix("--since=") for word in sys.argv if word.startswith("--since=")]
+    tree = Tree(top, unchanged_since(top, since[0]) if since else set())
     named = os.environ.get("ROLLWAY_TIDY", "").split()
     sources = sorted(named or [path for path in tree.checked if path.endswith(".c")])
     work = [(source, options) for source in sources
