@@ -9,6 +9,7 @@ seed chooses the faults; what they meet is up to the machine. Other rounds troub
 failure keeps the nodes' logs and data."""
 
 import collections
+import os
 import random
 import time
 
@@ -273,7 +274,8 @@ parser.add_argument("--hurried", action="store_true", help="short time-outs, for
 parser.add_argument("--disks", type=kinds, default=KINDS, help=f"which of {','.join(KINDS)} (all)")
 parser.add_argument("--disk-share", type=float, help="of the rounds, from 0 to 1")
 parser.add_argument("--each", type=int, default=1000, help="faults until a new cluster (1000)")
-parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+parser.add_argument("--seed", type=int,
+                    default=os.environ.get("ROLLWAY_SEED") or random.randrange(1 << 30))
 parser.parse_args(namespace=options)
 if options.controller == "kafka":
     options.voters = 1

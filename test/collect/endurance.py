@@ -58,7 +58,8 @@ def on_disk():
 
 def endure(target, go_away, come_back):
     need("logrotate")
-    chance, writers = random.Random(), [Writer(name) for name in STYLES]
+    chance = random.Random(os.environ.get("ROLLWAY_SEED"))
+    writers = [Writer(name) for name in STYLES]
     rules = "".join(
         f"{here('logs')}/{name}.log {{\nrotate 999\ncompress\n{style}\n}}\n"
         for name, style in STYLES.items()

@@ -246,7 +246,7 @@ def noise():
     for _ in range(100):
         with Conn() as c:
             try:
-                c.s.sendall(os.urandom(random.randrange(1, 2000)))
+                c.s.sendall(random.randbytes(random.randrange(1, 2000)))
             except ConnectionError:
                 pass
     alive()

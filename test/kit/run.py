@@ -1,12 +1,13 @@
 """How scenarios run: chosen by name, each in a folder of its own, with one line of TAP."""
 
 import argparse
+import contextlib
 import functools
 import glob
 import os
+import random
 import re
 import shutil
-import signal
 import sys
 import tempfile
 import time
@@ -14,6 +15,7 @@ import traceback
 from collections.abc import Callable, Iterable
 from typing import Any, NoReturn
 
+from . import forks, places
 from .checks import guards
 from .ending import clean_up_at_signals, remove
 from .process import here, options, scope, scopes, text_of
@@ -62,6 +64,11 @@ def scenario(name: str, *args: object, long: bool = False) -> Callable[[Any], An
     return register
 
 
+def _say(lines: str) -> None:
+    """In one write, since other scenarios have the same output."""
+    print(lines + "\n", end="", flush=True)
+
+
 def _logs(*folders: str) -> dict[str, str]:
     """The text of each file FOLDER/NAME/log, by NAME."""
     paths = [path for folder in folders for path in sorted(glob.glob(folder + "/*/log"))]
@@ -95,6 +102,8 @@ def _play(number: int, name: str, function: Play, folder: str) -> bool:
     began, failure, more = time.monotonic(), "", ""
     folders = (options.folder or folder, folder)
     del _steps[:], _notes[:]
+    if seed := os.environ.get("ROLLWAY_SEED"):
+        random.seed(f"{seed} {name}")
     try:
         with scope(folder):
             try:
@@ -110,37 +119,60 @@ def _play(number: int, name: str, function: Play, folder: str) -> bool:
         failure, more = "", " # SKIP %s" % e
     except Exception as e:  # whatever it is, it is this scenario's failure
         failure = failure or _explain(e, *folders)
-    print(f"{'not ok' if failure else 'ok'} {number} - {name}{failure or more}", flush=True)
+    _say(f"{'not ok' if failure else 'ok'} {number} - {name}{failure or more}")
     return not failure
 
 
-def _play_shared(number: int, name: str, function: Play, folder: str) -> bool:
-    passed = _play(number, name, function, folder)
-    for revive in [] if passed else revivals:
-        revive()
-    return passed
+def _new_folder() -> str:
+    return tempfile.mkdtemp(prefix="rollway-test-")
 
 
-def _play_apart(number: int, name: str, function: Play, folder: str) -> bool:
-    child = os.fork()
-    if not child:
-        passed = False
+def _discard(folder: str, passed: bool = True) -> None:
+    is_kept = options.keep or (options.keep_failed and not passed)
+    _say("# kept: " + folder) if is_kept else remove(folder)
+
+
+def _play_shared(scenarios: list[tuple[str, Play]]) -> int:
+    """Returns how many have failed."""
+    failures = 0
+    for number, (name, function) in enumerate(scenarios, 1):
+        folder, passed = _new_folder(), True
         try:
-            os.chdir(folder)
-            if not options.verbose:  # client libraries tell of every lost connection
-                os.dup2(os.open("clients.log", os.O_CREAT | os.O_WRONLY), 2)
             passed = _play(number, name, function, folder)
+            failures += not passed
+            for revive in [] if passed else revivals:
+                revive()
         finally:
-            os._exit(0 if passed else 1)  # a client's threads may wait for a cluster that is gone
+            _discard(folder, passed)
+    return failures
+
+
+def _play_in_child(number: int, name: str, function: Play, folder: str) -> bool:
+    os.chdir(folder)
+    if not options.verbose:  # client libraries tell of every lost connection
+        os.dup2(os.open("clients.log", os.O_CREAT | os.O_WRONLY), 2)
+    return _play(number, name, function, folder)
+
+
+def _play_apart(scenarios: list[tuple[str, Play]]) -> int:
+    """Returns how many have failed."""
+    offered = os.environ.pop(places.VARIABLE, "")  # not to the programs that scenarios start
+    if options.verbose:
+        offered = ""  # the steps of several scenarios would be mixed
+    failures, folders = 0, {index: _new_folder() for index in range(len(scenarios))}
+    plays = [functools.partial(_play_in_child, index + 1, name, function, folders[index])
+             for index, (name, function) in enumerate(scenarios)]
     try:
-        status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
-    except SystemExit:
-        os.kill(child, signal.SIGKILL)
-        os.waitpid(child, 0)
-        raise
-    if status < 0:
-        print("not ok %d - %s\n# ended by signal %d" % (number, name, -status), flush=True)
-    return status == 0
+        with contextlib.closing(forks.run_each(plays, offered)) as ends:
+            for index, status in ends:
+                if status < 0:
+                    _say(f"not ok {index + 1} - {scenarios[index][0]}\n# ended by signal {-status}")
+                failures += status != 0
+                _discard(folders.pop(index), passed=status == 0)
+    finally:
+        for folder in folders.values():
+            _discard(folder)
+    return failures
 
 
 def arguments() -> argparse.ArgumentParser:
@@ -183,8 +215,8 @@ def _absolute(word: str) -> str:
 
 
 def play(scenarios: Iterable[tuple[str, Play]], shared: bool = False) -> NoReturn:
-    """[(name, function)], one after the other, each in a process of its own. shared: in this
-    process instead, so that they can use the brokers that run already."""
+    """[(name, function)], each in a process of its own, several at a time if script/test offers
+    places. shared: in turn and in this process, so that they can use brokers that run already."""
     chosen = [s for s in scenarios if re.search(options.pattern, s[0])]
     assert shared or not revivals, "a broker that is made outside of a scenario needs shared=True"
     if options.program:
@@ -193,15 +225,7 @@ def play(scenarios: Iterable[tuple[str, Play]], shared: bool = False) -> NoRetur
         options.controller = "kafka"
     clean_up_at_signals()
     print("1..%d" % len(chosen), flush=True)
-    failures = 0
-    for number, (name, function) in enumerate(chosen, 1):
-        folder, passed = tempfile.mkdtemp(prefix="rollway-test-"), True
-        try:
-            passed = (_play_shared if shared else _play_apart)(number, name, function, folder)
-            failures += not passed
-        finally:
-            is_kept = options.keep or (options.keep_failed and not passed)
-            print("# kept: " + folder, flush=True) if is_kept else remove(folder)
+    failures = (_play_shared if shared else _play_apart)(chosen)
     options.keep = options.keep or (options.keep_failed and failures > 0)  # what they shared
     try:
         scopes[0].close()

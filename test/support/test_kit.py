@@ -5,7 +5,7 @@ import os
 import re
 import sys
 
-from kit import TOP, main, options, same, scenario, spawn, text_of, write_file
+from kit import TOP, main, options, places, same, scenario, spawn, text_of, write_file
 from kit.kwire import crc32c
 from segment import crc32c as crc32c_by_bytes
 
@@ -35,6 +35,19 @@ def _():
     same((1, ["not ok", "ok"]), (status, verdicts(output)), output)
     assert "wanted 1, got 2" in output and "# broker.0: " in output, output
     assert not os.path.exists("/proc/" + re.search(r"# pid (\d+)", output)[1])
+
+
+@scenario("scenarios that run at the same time keep their own verdicts, also if one is killed")
+def _():
+    os.mkdir("places")
+    places.create("places", 8)
+    os.environ[places.VARIABLE] = os.path.abspath("places")
+    meet = "open(f'{home}/met{os.getpid()}', 'w'); until(lambda: glob(home + '/met*')[2:], 'alone')"
+    status, output = run(file_of(meet + "; os.kill(os.getpid(), 9)", meet + "; assert False", meet,
+                                 before="import os; from glob import glob; home = os.getcwd()"))
+    same((1, ["not ok 1", "not ok 2", "ok 3"]),
+         (status, sorted(re.findall(r"^(?:not )?ok \d", output, re.M))), output)
+    assert "ended by signal 9" in output, output
 
 
 @scenario("a pattern chooses scenarios, and one that matches none is a mistake")
