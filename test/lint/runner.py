@@ -1,5 +1,6 @@
 """The runner behind script/test, on a small Meson project whose tests are shell commands."""
 
+import itertools
 import os
 import shutil
 import signal
@@ -102,20 +103,51 @@ def _():
     same(2, subprocess.run([*COMMAND, "--", "good"], capture_output=True).returncode, "no name")
 
 
-@scenario("without arguments the listed tests run, and --long has all others")
+@scenario("each test runs in one of script/test, --ci and --long, and only --long gets new seeds")
 def _():
-    project({"unit-listed": "true", "unit-other": "true"})
+    record = 'echo "${0##*/} $ROLLWAY_SEED" >>runs'
+    project({"unit-listed": record, "unit-other": record},
+            "test('lengthy', find_program('test/lengthy.sh'), suite: ['plain', 'long'])")
+    write("test/lengthy.sh", f"#!/bin/sh\n{record}\n")
     write("test/features.txt", "# A feature.\nunit-listed\n")
     write("test/a.bats", '@test "other" {\nfalse\n}\n')
-    run("1 passed, 0 failed")
-    run("1 passed, 0 failed", "tests", "unit-listed")
+    os.environ.pop("ROLLWAY_SEED", None)
     with open("tools/runner/levels.py", "a") as f:  # the other levels need the real project
-        f.write("LONG.clear(); del USUAL['lint'], USUAL['interop']\n")
-    assert "unit-listed" not in run("1 passed, 1 failed", "--long")
-    run("2 passed, 1 failed", "--all")
+        f.write("REGULAR[:] = ['tests', 'cli', 'slow']\n")
+    write("test/kit.py", "class apache: prepare = print\n")
+    run("1 passed, 0 failed")
+    run("1 passed, 1 failed", "--ci")
+    run("1 passed, 0 failed", "--long")
+    same("unit-listed.sh 1\nunit-other.sh 1\nlengthy.sh \n", Path("build/runs").read_text())
+    run("3 passed, 1 failed", "--ci", "--long")
+    run("1 passed, 0 failed", "tests", "unit-listed")
     write("test/features.txt", "unit-listed\nunit-renamed\n")
     said = subprocess.run(COMMAND, capture_output=True, text=True)
     assert said.returncode and "is called unit-renamed" in said.stderr, said
+
+
+@scenario("the scenarios of a file run at the same time, within the places that jobs share")
+def _():
+    project({name: f"exec python3 ../test/meet.py {name}" for name in "abcde"})
+    os.symlink(TOP + "/test/kit", "test/kit")
+    write("test/meet.py", """if True:
+        import os, sys, time
+        from kit import play, until
+        name, log = sys.argv[1], os.path.abspath("events")
+        def tell(event):
+            with open(log, "a") as f:
+                f.write(event + "\\n")
+        def meet():
+            tell("+" + name)
+            until(lambda: open(log).read().count("+" + name) > 1, "no other scenario begins")
+            time.sleep(0.1)
+            tell("-" + name)
+        play([(str(n), meet) for n in range(5)])
+        """)
+    for names, most in (("a", 3), ("abcde", 6)):
+        run(f"{5 * len(names)} passed, 0 failed", "tests", *names)
+        steps = [1 if event[0] == "+" else -1 for event in Path("build/events").read_text().split()]
+        assert max(itertools.accumulate(steps)) <= most, steps
 
 
 @scenario("a job gets neither the user's settings nor the user's folders")

@@ -1,7 +1,7 @@
 """Build folders, and Meson's tests in them as jobs."""
 import json
 import os
-import random
+import zlib
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -47,8 +47,8 @@ class Build:
         # As `meson test` does, have malloc() hand out memory that is not zero. Tests that compile
         # do so in a new folder each time, which ccache is not to mind. As in script/build, it does
         # not run the preprocessor a second time.
-        env = {"MALLOC_PERTURB_": str(random.randint(1, 255)), "CCACHE_NOHASHDIR": "1",
-               "CCACHE_DEPEND": "1"}
+        env = {"MALLOC_PERTURB_": str(1 + zlib.crc32(entry["name"].encode()) % 255),
+               "CCACHE_NOHASHDIR": "1", "CCACHE_DEPEND": "1"}
         job = Job(entry["name"], entry["cmd"], PATIENCE * entry["timeout"],
                   Lane.WAITS if entry["is_parallel"] else Lane.ALONE,
                   speaks_tap=entry["protocol"] == "tap", folder=entry["workdir"] or self.path,

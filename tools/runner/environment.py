@@ -18,5 +18,7 @@ def isolate(stack: contextlib.ExitStack) -> None:
     # Rings, spools and notes of progress lie there, unless a test names another place.
     os.environ["XDG_STATE_HOME"] = folder + "/state"
     os.mkdir(folder + "/state")
+    # Many container images set it. Each of thousands of Python processes would compile its modules.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     # Debian keeps logrotate, nginx and ip out of the path of ordinary users.
     os.environ["PATH"] += ":/usr/sbin:/sbin"

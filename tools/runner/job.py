@@ -10,7 +10,7 @@ HOUR = 3600
 
 
 class Lane(enum.Enum):
-    WAITS = enum.auto()  # has clocks and sockets, and mostly waits: three run for each core
+    WAITS = enum.auto()  # has clocks and sockets, and mostly waits: six run for each core
     COMPUTES = enum.auto()  # one runs for each core, at low priority, on what the others leave
     ALONE = enum.auto()  # builds for itself or demands a rate: nothing runs beside it
 

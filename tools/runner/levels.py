@@ -1,10 +1,12 @@
 """The levels: which jobs each has, and on which build."""
+import functools
 import glob
 import os
 import re
 import subprocess
 from collections.abc import Callable
 from dataclasses import replace
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import NamedTuple
 
@@ -13,8 +15,8 @@ from job import CORES, HOUR, TOP, Job, Lane
 
 USUAL_CLIENTS = "raw kcat librdkafka python-kafka python-confluent kafkajs platformatic".split()
 CHAOS = "cluster/chaos.py --program ROLLWAY "
-RELEASE_TAP = ("crash --sample", "programs", "shippers", "upgrade --from 0.2.0",
-               "upgrade --from 0.3.0", "upgrade --from 0.4.0")
+TOGETHER = "together/run.py ROLLWAY "
+RELEASE_TAP = ("crash --sample", "programs", "shippers")
 RELEASE_SCENARIOS = {
     "from-kafka": "cluster/from_kafka.py ROLLWAY",
     "kafka-quorum": "cluster/kafka_quorum.py ROLLWAY",
@@ -22,7 +24,7 @@ RELEASE_SCENARIOS = {
     "migration, as printed": "manual/run.py ROLLWAY docs/start/migration.md#live-migration",
     "moving-in": "cluster/moving_in.py ROLLWAY",
     "moving-streams": "cluster/moving_streams.py ROLLWAY",
-    "together, new seeds": "together/run.py ROLLWAY --minutes 30",
+    "together, new seeds": TOGETHER + "--minutes 30",
     "together, for hours": "together/long.py ROLLWAY",
     "try-chart": "kubernetes/chart.py ROLLWAY",
 }
@@ -35,29 +37,21 @@ SIMULATOR_JOBS_MAX = 256
 ON_MANY_CORES = ("broker/cold_reading", "broker/compaction", "broker/groups", "broker/queues",
                  "broker/restarts_under_load", "broker/tiering", "broker/transactions",
                  "cluster/failover")
-# Expensive repeats of tests that --long runs on another build. They would take it far past CI's 40
-# minutes, so only --all has them.
-NOT_IN_LONG = (
-    *(f"sanitizers cluster/{name}" for name in (
-        "alerts", "cold_recovery", "cold_restore", "commands", "control_plane", "damage",
-        "early_deletion", "founding", "health", "may_stop", "metadata_damage", "recovery",
-        "restoring", "scaling", "schemas", "schemas_moving", "search", "securing", "sickness",
-        "tiering")),
-    *(f"sanitizers {name}" for name in (
-        "broker/generations", "broker/inventory", "collect/libraries", "http alert_delivery",
-        "http times", "rights/marked_word", "search against_scan", "search memory",
-        "search schemas")),
-    *(f"threads broker/{name}" for name in (
-        "address", "backlogs", "backup_meanwhile", "bad_clients", "configuration", "damage",
-        "generations", "inventory", "many_partitions", "metadata_damage", "recovery", "restoring",
-        "restore_in_use", "settings", "storage", "topics")),
-)
 
 Jobs = Callable[[Build], list[Job]]
+Choice = Callable[[Job], bool]
+
+
+def named(*patterns: str) -> Choice:
+    return lambda job: any(fnmatchcase(job.name, pattern) for pattern in patterns)
+
+
+ALL, NONE = named("*"), named()
 
 
 class Level(NamedTuple):
     jobs: Jobs
+    in_ci: Choice  # --long runs the others
     build: Build | None = None  # if not that of the program as it is shipped
 
 
@@ -79,7 +73,7 @@ def scenarios(name: str, line: str, build: Build, seconds_max: int, lane: Lane =
                lane, targets=["rollway"])
 
 
-def meson_tests(is_wanted: Callable[[Job], bool]) -> Jobs:
+def meson_tests(is_wanted: Choice) -> Jobs:
     return lambda build: list(filter(is_wanted, build.tests()))
 
 
@@ -115,6 +109,12 @@ def races(build: Build) -> list[Job]:
             else job for job in filter(can_race, build.tests())]
 
 
+def linters(_: Build) -> list[Job]:
+    return [script("lint --tidy", 3 * HOUR, Lane.COMPUTES, CORES),
+            script("lint --console", HOUR, Lane.COMPUTES),
+            script("lint --long", 3 * HOUR, Lane.COMPUTES, CORES)]
+
+
 def chaos(build: Build) -> list[Job]:
     job = scenarios("chaos", CHAOS + "--faults 20", build, 1800)
     return [replace(job, targets=[])]  # --zones needs more than the program
@@ -128,9 +128,10 @@ def promises(build: Build) -> list[Job]:
     return [scenarios("sickness", "cluster/sickness.py ROLLWAY --long", build, 2400),
             scenarios("survival", "cluster/survival.py ROLLWAY", build, 2400),
             scenarios("chaos, hurried", CHAOS + "--faults 60 --hurried", build, 1800),
-            scenarios("together", "together/run.py ROLLWAY --first 1 --seeds 6", build, 2400,
-                      Lane.ALONE),
-            script("upgrade", 2400), replace(alerts, targets=["rollway", chatter])]
+            scenarios("together, first seed", TOGETHER + "--seed 1", build, 2400),
+            scenarios("together", TOGETHER + "--first 2 --seeds 5", build, 2400, Lane.ALONE),
+            replace(script("upgrade --quick", 2400), targets=["rollway"]),
+            script("upgrade --long", 2400), replace(alerts, targets=["rollway", chatter])]
 
 
 def new_seeds(build: Build) -> list[Job]:
@@ -162,30 +163,47 @@ def before_a_release(build: Build) -> list[Job]:
     return [replace(job, inputs=sources) for job in jobs]
 
 
+@functools.cache
 def features() -> list[str]:
     """The names of the tests that script/test runs when it has no arguments."""
     lines = Path(TOP, "test/features.txt").read_text().splitlines()
     return [line for line in lines if line and not line.startswith("#")]
 
 
-USUAL = {
-    "lint": Level(scripts(1800, "lint")),
-    "tests": Level(meson_tests(lambda test: "long" not in test.suites)),
-    "cli": Level(transcripts),
-    "interop": Level(scripts(900, *(f"interop --ci {client}" for client in USUAL_CLIENTS))),
-}
-LONG = {
-    "tidy": Level(lambda _: [script("lint --long", 3 * HOUR, Lane.COMPUTES, CORES)]),
+def is_feature(job: Job) -> bool:
+    return job.name in features()
+
+
+LEVELS = {
+    "lint": Level(scripts(1800, "lint"), ALL),
+    "tidy": Level(linters, named("* --tidy", "* --console")),
+    "tests": Level(meson_tests(lambda test: "long" not in test.suites), ALL),
+    "cli": Level(transcripts, ALL),
+    "interop": Level(scripts(900, *(f"interop --ci {client}" for client in USUAL_CLIENTS)), ALL),
     # What takes long and cannot run with sanitizers; the other long tests run there.
-    "slow": Level(meson_tests(lambda test: {"long", "plain"} <= test.suites)),
-    "sanitizers": Level(meson_tests(lambda test: not test.suites & {"plain", "fuzz"}), ASAN),
-    "threads": Level(races, TSAN),
-    "matrix": Level(scripts(1800, "interop --ci matrix copies", "interop java-clients")),
-    "console": Level(scripts(HOUR, "console")),
-    "faults": Level(scripts(1800, "faults --sample")),
-    "chaos": Level(chaos),
-    "fuzz": Level(meson_tests(lambda test: "fuzz" in test.suites), ASAN),
-    "promises": Level(promises),
+    "slow": Level(meson_tests(lambda test: {"long", "plain"} <= test.suites),
+                  named("cluster/failover, Kafka's controller")),
+    "sanitizers": Level(meson_tests(lambda test: not test.suites & {"plain", "fuzz"}),
+                        lambda test: is_quick(test) or is_feature(test), ASAN),
+    "fuzz": Level(meson_tests(lambda test: "fuzz" in test.suites), ALL, ASAN),
+    "threads": Level(races, NONE, TSAN),
+    "matrix": Level(scripts(1800, "interop --ci matrix copies", "interop java-clients"), NONE),
+    "console": Level(scripts(HOUR, "console"), NONE),
+    "faults": Level(scripts(1800, "faults --sample"), NONE),
+    "chaos": Level(chaos, ALL),
+    "promises": Level(promises, named("together, first seed", "script/upgrade --quick")),
+    "quick": Level(meson_tests(is_quick), NONE),
+    "release": Level(before_a_release, NONE),
 }
-LEVELS = {**USUAL, **LONG, "quick": Level(meson_tests(is_quick)),
-          "release": Level(before_a_release)}
+# script/test, --ci and --long divide the jobs of these levels among them.
+REGULAR = [level for level in LEVELS if level not in ("quick", "release")]
+
+
+def is_for_ci(job: Job) -> bool:
+    """script/test has run the features already, on the program as it is shipped."""
+    level = LEVELS[job.level]
+    return level.in_ci(job) and (level.build is not None or not is_feature(job))
+
+
+def is_for_long(job: Job) -> bool:
+    return not LEVELS[job.level].in_ci(job)

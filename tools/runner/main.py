@@ -14,13 +14,14 @@ import changed
 import environment
 from builds import ASAN, COVERAGE, PLAIN, TSAN, Build
 from job import CORES, HOUR, TOP, Job, Lane
-from levels import LEVELS, LONG, NOT_IN_LONG, RELEASE_SCENARIOS, USUAL, features
+from levels import ALL, LEVELS, NONE, REGULAR, RELEASE_SCENARIOS, features, is_for_ci, is_for_long
 from plan import Plan
 from report import Report
 from schedule import Queue
 
-GROUPS = {"all": [*USUAL, *LONG], "long": [*USUAL, *LONG], "quick": ["lint", "quick", "cli"],
-          "release": ["release"]}
+GROUPS = {"ci": [level for level in REGULAR if LEVELS[level].in_ci is not NONE],
+          "long": [level for level in REGULAR if LEVELS[level].in_ci is not ALL],
+          "quick": ["lint", "quick", "cli"], "release": ["release"]}
 ANALYZERS_OWN_LIMIT = "225000"
 
 
@@ -42,6 +43,8 @@ def parse(words: list[str]) -> argparse.Namespace:
     if options.changed and (options.levels or options.repeat or options.coverage
                             or options.passed_on or not all(map(os.path.isfile, options.names))):
         parser.error("--changed takes only files, named from the top of the clone")
+    if (options.ci or options.long) and (options.quick or options.release):
+        parser.error("--quick and --release do not combine with --ci or --long")
     if options.passed_on and not named:
         parser.error("name the test that gets the words after --, such as broker/topics -- deleted")
     return options
@@ -51,11 +54,13 @@ def plan_of(options: argparse.Namespace, shipped: Build) -> Plan:
     def plan(levels: list[str], names: list[str]) -> Plan:
         return Plan(shipped, levels, names, lambda job: runs_of(job, options))
 
+    if options.ci != options.long:
+        return replace(plan(options.levels, options.names),
+                       is_wanted=is_for_ci if options.ci else is_for_long)
     if options.levels:
-        left_out = [*features(), *NOT_IN_LONG] if options.long and not options.all else []
-        return replace(plan(options.levels, options.names), left_out=left_out)
+        return plan(options.levels, options.names)
     if options.names:
-        levels = [level for level in GROUPS["all"] if not LEVELS[level].build]
+        levels = [level for level in REGULAR if not LEVELS[level].build]
         return plan(levels + ["release"] * any(n in RELEASE_SCENARIOS for n in options.names),
                     options.names)
     if options.coverage:
@@ -105,13 +110,16 @@ def main() -> None:
     if "console" in options.levels and not (os.environ.get("CHROMIUM") or shutil.which("chromium")):
         subprocess.run(["script/bootstrap", "--browser"], cwd=TOP, check=True)
     shipped = COVERAGE if options.coverage else PLAIN
+    if not (options.long or options.release or options.repeat):
+        os.environ.setdefault("ROLLWAY_SEED", "1")  # a commit's result depends on nothing else
     os.environ["RW_BIN"] = shipped.path + "/rollway"
     report = Report()
-    queue = Queue(report.add, report.print_progress)
     for counters in Path(shipped.path).rglob("*.gcda") if options.coverage else ():
         counters.unlink()
     with contextlib.ExitStack() as stack:
         environment.isolate(stack)
+        places = stack.enter_context(tempfile.TemporaryDirectory(prefix="rollway-places-"))
+        queue = Queue(report.add, report.print_progress, places)
         if options.fresh:
             forget_everything(stack)
             os.environ.setdefault("ROLLWAY_TIDY_NODES", ANALYZERS_OWN_LIMIT)

@@ -1,12 +1,12 @@
 """The jobs of a run. Each step is a build, which names the jobs that follow when it is done."""
 import sys
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 
 from builds import ASAN, TSAN, Build
 from job import HOUR, TOP, Job
-from levels import LEVELS
+from levels import ALL, LEVELS, Choice
 
 # Otherwise the first scenario that needs them would get them while its nodes wait.
 KAFKA = Job("Kafka's jars", ["python3", "-c", "from kit import apache; apache.prepare()"], HOUR,
@@ -31,7 +31,7 @@ class Plan:
     levels: list[str]
     names: list[str]  # patterns for the names of jobs; none: all jobs
     expand: Callable[[Job], list[Job]]
-    left_out: list[str] = field(default_factory=list)  # titles, or names on the shipped build
+    is_wanted: Choice = ALL
     builds_only_what_is_declared: bool = False
 
     def offered(self, level: str, build: Build) -> list[Job]:
@@ -43,7 +43,7 @@ class Plan:
     def chosen(self, build: Build) -> list[Job]:
         return [copy for level in self.levels_on(build) for job in self.offered(level, build)
                 if any(fnmatchcase(job.name, name) for name in self.names or ["*"])
-                and (job.name if build is self.shipped else job.title) not in self.left_out
+                and self.is_wanted(job)
                 for copy in self.expand(job)]
 
     def levels_on(self, build: Build) -> list[str]:

@@ -7,14 +7,17 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
+from typing import BinaryIO
 
+import places
 import remembered
 from cases import cases_of
 from job import CORES, TOP, Job, Lane, Outcome
 
-PLACES = {Lane.WAITS: 3 * CORES, Lane.COMPUTES: CORES, Lane.ALONE: 1}
+PLACES = {Lane.WAITS: 6 * CORES, Lane.COMPUTES: CORES, Lane.ALONE: 1}
 LOW_PRIORITY = 5
 PROGRESS_SECONDS = 30
 LOGS = Path(TOP, "build/test-logs")
@@ -24,16 +27,15 @@ def log_of(job: Job) -> Path:
     return LOGS / job.level / (re.sub(r"[^\w.+]+", "-", job.name) + ".log")
 
 
-def next_job(waiting: list[Job], running: list[Job]) -> Job | None:
-    """Within a lane none overtakes another, or a wide job would never find room."""
+def next_jobs(waiting: list[Job], running: list[Job]) -> Iterator[Job]:
+    """The first of each lane, if it fits. None overtakes it, or a wide job would never start."""
     if any(job.lane == Lane.ALONE for job in running):
-        return None
+        return
     for lane in Lane:
         first = next((job for job in waiting if job.lane == lane), None)
         taken = sum(job.width for job in running if lane in (job.lane, Lane.ALONE))
         if first and taken + first.width <= PLACES[lane]:
-            return first
-    return None
+            yield first
 
 
 def lower_priority() -> None:
@@ -46,8 +48,8 @@ def lower_priority() -> None:
 class Running:
     """A job in a session of its own, which ends at its time limit or with the runner."""
 
-    def __init__(self, job: Job, result: remembered.Result | None):
-        self.job, self.result, self.began = job, result, time.monotonic()
+    def __init__(self, job: Job, result: remembered.Result | None, taken: list[BinaryIO]):
+        self.job, self.result, self.taken, self.began = job, result, taken, time.monotonic()
         self.errors = tempfile.TemporaryFile("w+", errors="replace")
         limit = ["setpriv", "--pdeathsig", "TERM", "timeout", "-k", "30", str(job.seconds_max)]
         log_of(job).parent.mkdir(parents=True, exist_ok=True)
@@ -62,6 +64,8 @@ class Running:
         self.process.returncode = os.waitstatus_to_exitcode(status)
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)  # what it has left behind
+        for place in self.taken:
+            places.free(place)
         with self.errors, log_of(self.job).open("r+", errors="replace") as log:
             self.errors.seek(0)
             outcome = Outcome(self.process.returncode, log.read(), self.errors.read(),
@@ -74,12 +78,16 @@ class Running:
 
 class Queue:
     def __init__(self, ended: Callable[[Job, Outcome], None],
-                 progress: Callable[[list[Job]], None]):
+                 progress: Callable[[list[Job]], None], directory: str):
+        """directory: an empty one, for the places that jobs share with their scenarios."""
         self.ended, self.progress, self.last_progress = ended, progress, time.monotonic()
         self.waiting: list[Job] = []
         self.running: dict[int, Running] = {}
         self.times_file = remembered.cache_folder() / "test-seconds.json"
         self.seconds: dict[str, float] = {}
+        self.directory = directory
+        places.create(directory, PLACES[Lane.WAITS])
+        self.reserved: list[BinaryIO] = []  # for the next job
         with contextlib.suppress(OSError, ValueError):  # they only decide the order
             self.seconds = json.loads(self.times_file.read_text())
 
@@ -88,20 +96,36 @@ class Queue:
         self.waiting += jobs
         self.waiting.sort(key=lambda j: (not j.then, -self.seconds.get(j.title, j.seconds_max)))
 
+    def reserve(self, job: Job) -> bool:
+        """Whether the job has its places. Scenarios of running jobs may be in them."""
+        if job.lane != Lane.WAITS:
+            return True
+        while len(self.reserved) < job.width and (place := places.take(self.directory)):
+            self.reserved.append(place)
+        return len(self.reserved) >= job.width
+
     def start(self, job: Job) -> None:
         self.waiting.remove(job)
         result = remembered.Result(TOP, [job.level, *job.command], job.inputs)
         if job.inputs and result.has_passed():
             self.ended(job, Outcome(0, result.path.read_text(), is_remembered=True))
-        else:
-            running = Running(job, result if job.inputs else None)
-            self.running[running.process.pid] = running
+            return
+        taken = []
+        if job.lane == Lane.WAITS:
+            taken = [self.reserved.pop() for _ in range(job.width)]
+            job = replace(job, env={**job.env, places.VARIABLE: self.directory})
+        running = Running(job, result if job.inputs else None, taken)
+        self.running[running.process.pid] = running
 
     def await_one(self) -> None:
+        """Or until it is time to look for a place again."""
+        deadline = time.monotonic() + places.RETRY_SECONDS
         while not (child := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT | os.WNOHANG)):
             if time.monotonic() - self.last_progress > PROGRESS_SECONDS:
                 self.last_progress = time.monotonic()
                 self.progress([one.job for one in self.running.values()])
+            if time.monotonic() > deadline:
+                return
             time.sleep(0.02)
         if child.si_pid not in self.running:  # as the first process of a container we get orphans
             os.waitpid(child.si_pid, 0)
@@ -116,7 +140,8 @@ class Queue:
     def run(self, only_builds: bool = False) -> None:
         try:
             while (due := [j for j in self.waiting if j.then or not only_builds]) or self.running:
-                if job := next_job(due, [one.job for one in self.running.values()]):
+                running_jobs = [one.job for one in self.running.values()]
+                if job := next(filter(self.reserve, next_jobs(due, running_jobs)), None):
                     self.start(job)
                 else:
                     self.await_one()

@@ -1,0 +1,1 @@
+../../test/kit/places.py
