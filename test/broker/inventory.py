@@ -37,7 +37,8 @@ FILES = {
 
 def damage(path):
     data = Path(path).read_bytes()
-    Path(path).write_bytes(data[:-3] + b"?" + data[-2:])
+    other = b"!" if data[-3:-2] == b"?" else b"?"  # it may be a byte of a random id
+    Path(path).write_bytes(data[:-3] + other + data[-2:])
 
 
 def empty(path):

@@ -287,7 +287,7 @@ def _():
         c[node].stop()
     step("the leader's emptied first batch is corrupt, and broker 3 has only that one")
     with open(c[1].segments("t")[0], "r+b") as f:
-        f.seek(30)
+        f.seek(27)  # the first byte of a timestamp, which does not depend on the date
         f.write(b"\xa5")
     os.truncate(c[3].segments("t")[0], content(c[3]).index(b"alive"))
     make_former_copy(c[2])
