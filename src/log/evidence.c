@@ -86,7 +86,7 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
     if (!rc)
         rc = rw_log_load_manifest(log, e);
     e->was_synced_always = log->manifest.is_synced_always;
-    rw_log_note_policy(log);
+    rw_log_note_policy(log, !args->clean);
     if (!rc && l->has_old_labels)
         rc = rw_log_convert_old_labels(log);
     if (!rc && l->has_sync_point && !log->is_served)

@@ -477,6 +477,6 @@ void rw_log_configure(struct rw_log *log, const struct rw_log_config *config)
 {
     rw_log_lock(log);
     log->config = *config;
-    rw_log_note_policy(log);
+    rw_log_note_policy(log, log->epochs.dirty);
     rw_log_unlock(log);
 }

@@ -38,7 +38,7 @@ struct rw_manifest {
     int64_t dropped_below;
     /* Of leader-epoch-checkpoint, which then has the epoch of every batch that was synced. */
     int64_t epochs_crc;
-    /* Of that file if it could not be replaced, and so may lack the latest epochs. 0: unknown. */
+    /* Of that file if it may lack the latest epochs, as on a full disk. 0: unknown. */
     int64_t outdated_epochs_crc;
     int64_t agreed_epoch;  /* see rw_log_agree(); -1: none */
     int64_t kafka_cleaned; /* up to where Apache Kafka had compacted the log; -1: never */

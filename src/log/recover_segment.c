@@ -415,7 +415,7 @@ static int note_lost_records(const struct pass *p, const struct rw_log_open_args
     struct rw_log *log = p->log;
     if (!log->is_replica || !log->resumes || p->next < p->mark || p->next >= p->below)
         return RW_OK;
-    const int may_be_torn = rw_segment_may_be_torn_at(p->s, p->good);
+    const int may_be_torn = rw_segment_may_be_torn_at(p->s->file, p->s->size, p->good);
     if (may_be_torn < 0)
         return may_be_torn;
     const struct rw_truncation_evidence evidence = {.is_epoch_denied = p->is_epoch_denied,

@@ -228,8 +228,8 @@ RW_MUST int rw_scan_is_continued(const struct rw_scan *scan);
 RW_MUST int rw_scan_may_be_torn(const struct rw_scan *scan);
 /* The same of any batch in the stretch that the scan has skipped, from this position on. */
 RW_MUST int rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
-/* The same of the batch at this position, whose header may be corrupt. */
-RW_MUST int rw_segment_may_be_torn_at(const struct rw_segment *s, uint64_t at);
+/* The same of the batch at this position of a file of this size. Its header may be corrupt. */
+RW_MUST int rw_segment_may_be_torn_at(struct rw_file *file, uint64_t file_size, uint64_t at);
 /* The batch at position `from`, which should begin at `offset`, is bad. 1: it is corrupt, and the
  * scan stands before the next intact one. 0: the segment ends at `from`. Otherwise an error. */
 RW_MUST int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint64_t from,
@@ -320,12 +320,20 @@ static inline bool rw_log_is_synced_always(const struct rw_log *log)
 {
     return log->config.flush_messages == 1 || log->config.flush_ms == 0;
 }
-/* [L] Another program that opens the log does not know the broker's settings. */
-static inline void rw_log_note_policy(struct rw_log *log)
+/* [L] Another program that opens the log does not know the broker's settings.
+ *
+ * Under a durable policy, recovery removes batches whose epoch the checkpoint lacks. A lazy policy
+ * has acknowledged such batches, so a checkpoint that may lack epochs is marked as outdated. */
+static inline void rw_log_note_policy(struct rw_log *log, bool may_checkpoint_lack_epochs)
 {
-    if (!log->is_served || log->manifest.is_synced_always == rw_log_is_synced_always(log))
+    struct rw_manifest *m = &log->manifest;
+    if (!log->is_served || m->is_synced_always == rw_log_is_synced_always(log))
         return;
-    log->manifest.is_synced_always = rw_log_is_synced_always(log);
+    m->is_synced_always = rw_log_is_synced_always(log);
+    if (m->is_synced_always && may_checkpoint_lack_epochs && m->epochs_crc != RW_NO_EPOCHS_CRC) {
+        m->outdated_epochs_crc = m->epochs_crc;
+        m->epochs_crc = RW_NO_EPOCHS_CRC;
+    }
     log->manifest_file.is_dirty = true;
 }
 /* Producer snapshot at `offset`, which must be the end. [W] */

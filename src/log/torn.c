@@ -75,35 +75,36 @@ static int has_crc_up_to(struct rw_file *file, uint64_t at, uint64_t end)
 }
 
 /* 1: the batch is intact if one bit of its length is cleared. */
-static int has_flipped_length(const struct rw_segment *s, uint64_t at, uint32_t length)
+static int has_flipped_length(struct rw_file *file, uint64_t file_size, uint64_t at,
+                              uint32_t length)
 {
     int rc = 0;
     for (uint32_t bit = 1; bit != 0 && rc == 0; bit <<= 1) {
         const uint64_t size = RW_BATCH_PREFIX_SIZE + (uint64_t)(length ^ bit);
-        if ((length & bit) && size >= RW_BATCH_HEADER_SIZE && at + size <= s->size)
-            rc = has_crc_up_to(s->file, at, at + size);
+        if ((length & bit) && size >= RW_BATCH_HEADER_SIZE && at + size <= file_size)
+            rc = has_crc_up_to(file, at, at + size);
     }
     return rc;
 }
 
 /* Any field of the header may be corrupt. A torn write can only make the length smaller. */
-int rw_segment_may_be_torn_at(const struct rw_segment *s, uint64_t at)
+int rw_segment_may_be_torn_at(struct rw_file *file, uint64_t file_size, uint64_t at)
 {
     uint8_t prefix[RW_BATCH_PREFIX_SIZE];
     size_t n;
-    int rc = rw_file_read_at(s->file, at, prefix, sizeof(prefix), &n);
+    int rc = rw_file_read_at(file, at, prefix, sizeof(prefix), &n);
     if (rc || n < sizeof(prefix))
         return rc ? rc : 1;
     const uint32_t length = rw_load_be32(prefix + LENGTH_AT);
-    rc = length > RW_SCAN_BATCH_MAX ? 1 : has_flipped_length(s, at, length);
+    rc = length > RW_SCAN_BATCH_MAX ? 1 : has_flipped_length(file, file_size, at, length);
     if (rc)
         return rc < 0 ? rc : 0;
     const uint64_t size = sizeof(prefix) + length;
     const struct rw_scan batch = {
-        .file = s->file,
+        .file = file,
         .at = at,
         .next = at + (size > RW_BATCH_HEADER_SIZE ? size : RW_BATCH_HEADER_SIZE)};
-    return batch.next > s->size ? 1 : rw_scan_may_be_torn(&batch);
+    return batch.next > file_size ? 1 : rw_scan_may_be_torn(&batch);
 }
 
 /* A small write that was lost as a whole leaves zeros in place of its batches. */
@@ -154,7 +155,15 @@ int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint6
     if (!rw_verdict_keeps_stretch(&e))
         return 0;
     int rc = rw_scan_is_zero(scan->file, from, end_of_sector(from), &e.may_be_torn);
-    if (rc || !rw_verdict_keeps_stretch(&e) || (rc = rw_scan_resync(scan)) != 1)
+    if (rc || !rw_verdict_keeps_stretch(&e))
+        return rc;
+    /* What looks like a batch within an unfinished write is part of a record's value. */
+    if ((rc = rw_segment_may_be_torn_at(scan->file, scan->limit, from)) < 0)
+        return rc;
+    e.may_be_torn |= rc == 1;
+    if (!rw_verdict_keeps_stretch(&e))
+        return 0;
+    if ((rc = rw_scan_resync(scan)) != 1)
         return rc;
     if ((rc = rw_scan_may_have_torn(scan, from)) < 0)
         return rc;

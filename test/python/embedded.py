@@ -83,6 +83,31 @@ def backup() -> None:
         same([3, 3], [log.committed(name) for name in names])
 
 
+@scenario("batches in the value of an unfinished record do not become records", False)
+@scenario("also if the file has zeros in place of the rest", True)
+def unfinished_value(has_zeros: bool) -> None:
+    with Log("other", durability="os") as other:
+        for _ in range(3000):
+            other.append("y" * 100)
+    output_of("""
+        import os, pathlib, rollway
+        log = rollway.Log("outbox", durability="os")
+        for number in range(10):
+            log.append(str(number))
+        log.flush()
+        log.append(next(pathlib.Path("other").glob("*.log")).read_bytes()[:400000])
+        os._exit(0)
+    """)
+    segment, = Path("outbox").glob("*.log")
+    size = segment.stat().st_size
+    os.truncate(segment, 50 * 4096)
+    if has_zeros:
+        os.truncate(segment, size)
+    for read_only in (True, False):
+        with Log("outbox", read_only=read_only) as log:
+            same([b"%d" % number for number in range(10)], [record.value for record in log.read()])
+
+
 @scenario("errors have a class and an offset, also after pickling")
 def errors() -> None:
     with Log("errors") as log:

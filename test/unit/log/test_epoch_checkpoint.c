@@ -3,6 +3,7 @@
 
 #include "log/checkpoint.h"
 #include "log/damage.h"
+#include "log/state.h"
 
 /* The checkpoint then lacks the epoch of the last batch. */
 static void crash_with_a_full_disk(struct replica *r)
@@ -100,6 +101,38 @@ static void a_replica_that_has_only_a_gap_left_is_copied_again(void **state)
     }
 }
 
+/* The checkpoint lacks the epoch of the last two batches, which were acknowledged. */
+static void append_under_a_lazy_policy(struct replica *r)
+{
+    fill(r, RECORDS);
+    r->t.config.flush_messages = 1000;
+    rw_log_configure(r->t.log, &r->t.config);
+    assert_int_equal(rw_log_sync_manifest(r->t.log), RW_OK);
+    copy_batch(r, end_of(r), epoch_of(BATCHES));
+    copy_batch(r, end_of(r) + RECORDS, epoch_of(BATCHES + 1));
+}
+
+static void a_durable_policy_keeps_what_a_lazy_one_has_acknowledged(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (int is_running = 0; is_running <= 1; is_running++) {
+        append_under_a_lazy_policy(&r);
+        r.t.config.flush_messages = 1;
+        if (is_running) {
+            rw_log_configure(r.t.log, &r.t.config);
+            assert_int_equal(rw_log_sync_manifest(r.t.log), RW_OK);
+        }
+        for (int kills = 0; kills < 2; kills++) {
+            log_test_close(&r.t, false);
+            open_replica(&r, false, end_of(&r));
+            assert_int_equal(read_batches(&r), BATCHES + 2);
+            assert_false(rw_log_is_suspect(r.t.log));
+        }
+        log_test_deinit(&r.t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -108,6 +141,7 @@ int main(void)
         cmocka_unit_test(confirmed_epochs_are_not_doubted_after_a_second_crash),
         cmocka_unit_test(confirmed_epochs_correct_a_batch_after_a_second_crash),
         cmocka_unit_test(a_replica_that_has_only_a_gap_left_is_copied_again),
+        cmocka_unit_test(a_durable_policy_keeps_what_a_lazy_one_has_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
