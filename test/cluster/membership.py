@@ -158,8 +158,10 @@ def describe_without_http_port(listener):
 
 @scenario("a broker older than 0.6.0 cannot register, and a new broker does not start beside one")
 def _():
-    if options.secured or (options.controller, options.brokers) != ("rollway", "rollway"):
-        raise Skip("it imitates Rollway's plaintext requests")
+    if options.controller == "kafka":
+        raise Skip("Kafka's controllers do not know Rollway's releases")
+    if options.secured:
+        raise Skip("it imitates plaintext requests")
     upgrade_path = "upgrade all nodes to 0.6.0 first, or stop all nodes"
     c = Cluster(size=1)
     c[1].stop()
