@@ -128,7 +128,7 @@ def promises(build: Build) -> list[Job]:
     return [scenarios("sickness", "cluster/sickness.py ROLLWAY --long", build, 2400),
             scenarios("survival", "cluster/survival.py ROLLWAY", build, 2400),
             scenarios("chaos, hurried", CHAOS + "--faults 60 --hurried", build, 1800),
-            scenarios("together, first seed", TOGETHER + "--seed 1", build, 2400),
+            scenarios("together, first seed", TOGETHER + "--first 1 --seeds 1", build, 2400),
             scenarios("together", TOGETHER + "--first 2 --seeds 5", build, 2400, Lane.ALONE),
             replace(script("upgrade --quick", 2400), targets=["rollway"]),
             script("upgrade --long", 2400), replace(alerts, targets=["rollway", chatter])]
