@@ -94,8 +94,8 @@ void rw_sim_disk_restore(struct rw_sim_disk *d, const struct rw_sim_disk *from);
 struct rw_slice rw_sim_disk_written(struct rw_sim_disk *d, const char *path);
 /* Whether no power cut could change the first n bytes of the file. */
 bool rw_sim_disk_is_synced(struct rw_sim_disk *d, const char *path, uint64_t n);
-/* Forgets that rw_sim_disk_rot() has changed this byte. */
-void rw_sim_disk_count_as_written(struct rw_sim_disk *d, const char *path, uint64_t at);
+/* Makes the content of the file durable, as the kernel may at any time. */
+void rw_sim_disk_write_back(struct rw_sim_disk *d, const char *path);
 /* Whether a file has a byte that rw_sim_disk_rot() has changed, and nobody has written since. */
 bool rw_sim_disk_has_rot(const struct rw_sim_disk *d);
 /* The whole file as it was before rw_sim_disk_rot(). The caller frees it. */

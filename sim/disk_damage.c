@@ -30,9 +30,9 @@ void sim_rots_forget(struct sim_inode *i, uint64_t from, uint64_t to)
             i->rots[k] = i->rots[--i->n_rots];
 }
 
-void rw_sim_disk_count_as_written(struct rw_sim_disk *d, const char *path, uint64_t at)
+void rw_sim_disk_write_back(struct rw_sim_disk *d, const char *path)
 {
-    sim_rots_forget(sim_inode_at(d, path), at, at + 1);
+    sim_changes_commit(sim_inode_at(d, path));
 }
 
 bool rw_sim_disk_has_rot(const struct rw_sim_disk *d)

@@ -3,11 +3,8 @@
 
 #include <inttypes.h>
 #include "base/assert.h"
-#include "base/bytes.h"
-#include "base/crc32c.h"
 #include "batch/batch.h"
-#include "log/epochs.h"
-#include "log/manifest.h"
+#include "log/entry.h"
 #include "log/path.h"
 #include "sim/checks/history.h"
 #include "sim/cluster/decay.h"
@@ -100,77 +97,61 @@ static bool is_unprotected(const struct walk *w, uint64_t at)
     return at - start < 8 || (at - start >= 12 && at - start < 16);
 }
 
-/* The manifest vouches for the epoch checkpoint, which tells of that offset. Otherwise a full disk
- * or a crash has kept it from being written, or the record was being deleted. */
-static bool has_witness_of_epoch(const struct walk *w, int64_t offset, int32_t *ret_epoch)
+/* The file with another suffix of the same segment. */
+static struct rw_path sibling_of(const char *path, const char *suffix)
+{
+    struct rw_path folder, sibling;
+    const char *own;
+    int64_t base;
+    RW_ASSERT(rw_name_parse(strrchr(path, '/') + 1, &base, &own));
+    RW_ASSERT(rw_path_parent(&folder, path) == RW_OK);
+    RW_ASSERT(rw_path_of(&sibling, folder.s, base, suffix, NULL) == RW_OK);
+    return sibling;
+}
+
+int64_t rw_sim_find_entry(struct rw_sim_disk *disk, const char *segment, uint64_t at)
+{
+    const struct rw_path path = sibling_of(segment, RW_SUFFIX_BATCHINDEX);
+    struct rw_vfs *vfs = rw_sim_disk_vfs(disk);
+    struct rw_entry e;
+    uint64_t size = 0;
+    if (vfs->ops->path_size(vfs, path.s, &size))
+        return -1;
+    const uint8_t *entries = rw_sim_disk_written(disk, path.s).p;
+    for (uint64_t slot = 0; slot + RW_ENTRY_BYTES <= size; slot += RW_ENTRY_BYTES)
+        if (rw_entry_decode(entries + slot, &e) && e.length > 0 && e.at == at) {
+            rw_sim_disk_write_back(disk, path.s);
+            return (int64_t)slot;
+        }
+    return -1;
+}
+
+/* Whether a bit has flipped in [from, to) of the file. */
+static bool has_rot_in(const struct walk *w, const char *path, uint64_t from, uint64_t to)
 {
     struct rw_vfs *vfs = rw_sim_disk_vfs(w->disk);
-    struct rw_path folder, path;
-    struct rw_stat stat;
-    struct rw_slice text = rw_slice("", 0);
-    struct rw_epochs epochs;
-    RW_ASSERT(rw_path_parent(&folder, w->found.s) == RW_OK);
-    RW_ASSERT(rw_path_join(&path, folder.s, RW_EPOCHS_NAME, NULL) == RW_OK);
-    if (vfs->ops->stat(vfs, path.s, &stat) == RW_OK)
-        text = rw_sim_disk_written(w->disk, path.s);
-    struct rw_manifest manifest;
-    uint64_t sequence;
-    RW_ASSERT(rw_path_join(&path, folder.s, RW_MANIFEST_NAME, NULL) == RW_OK);
-    if (vfs->ops->stat(vfs, path.s, &stat) ||
-        !rw_manifest_decode(rw_sim_disk_written(w->disk, path.s).p, stat.size, &manifest,
-                            &sequence))
+    struct rw_buf before;
+    uint64_t size = 0;
+    if (vfs->ops->path_size(vfs, path, &size) || from >= size)
         return false;
-    rw_epochs_init(&epochs);
-    const bool covers = rw_epochs_parse(&epochs, (const char *)text.p, text.n) || epochs.n == 0 ||
-                        epochs.at[0].start <= offset;
-    *ret_epoch = rw_epochs_at(&epochs, offset);
-    rw_epochs_deinit(&epochs);
-    return covers && manifest.epochs_crc == rw_crc32c(0, text.p, text.n);
+    rw_sim_disk_copy_without_rot(w->disk, path, &before);
+    const bool has = memcmp(before.p + from, rw_sim_disk_written(w->disk, path).p + from,
+                            (to < size ? to : size) - from) != 0;
+    rw_buf_deinit(&before);
+    return has;
 }
 
-/* The batch would move within the gap that compaction has left around it. */
-static bool stays_in_gap(const struct walk *w, size_t start, const struct rw_batch *b, int64_t to)
+/* The other copy of a header. False: there is none, or the header is corrupt already. */
+static bool flip_entry(const struct walk *w, size_t start)
 {
-    struct rw_batch other;
-    size_t other_start;
-    int64_t lowest;
-    const char *suffix;
-    RW_ASSERT(rw_name_parse(strrchr(w->found.s, '/') + 1, &lowest, &suffix));
-    if (start > 0 && find_batch(w, start - 1, &other_start, &other))
-        lowest = rw_batch_last_offset(&other) + 1;
-    const bool has_next = find_batch(w, start + rw_batch_size(b), &other_start, &other);
-    return to >= lowest &&
-           (has_next ? to + b->last_offset_delta < other.base_offset : to < b->base_offset);
-}
-
-/* docs/operations/durability.md names the two wrong headers that nothing can show. */
-static bool can_be_noticed(const struct walk *w, uint64_t at, uint8_t mask)
-{
-    struct rw_batch b;
-    size_t start;
-    int32_t epoch;
-    if (!find_batch(w, at, &start, &b))
-        return true;
-    if (at - start >= 8)
-        return !rw_sim_has(RW_SIM_LAZY_FLUSH) &&
-               has_witness_of_epoch(w, rw_batch_last_offset(&b), &epoch);
-    const uint64_t bits = (uint64_t)mask << 8 * (7 - (at - start));
-    return !stays_in_gap(w, start, &b, (int64_t)((uint64_t)b.base_offset ^ bits));
-}
-
-/* The first batch of an epoch was neither synced nor committed, and the flip has given it the
- * previous epoch. No file has the right one, so the batch may be committed as it is now. The
- * replicas must still agree on it. */
-static bool passes_for_previous_epoch(const struct walk *w, size_t start, const struct rw_batch *b)
-{
-    enum { EPOCH_AT = 12 };
-    struct rw_path dir;
-    int32_t epoch;
-    RW_ASSERT(rw_path_parent(&dir, w->found.s) == RW_OK);
-    const struct rw_sim_history *h = rw_sim_history_in(dir.s);
-    const uint8_t *flipped = rw_sim_disk_written(w->disk, w->found.s).p + start + EPOCH_AT;
-    return h && b->base_offset >= h->end && has_witness_of_epoch(w, b->base_offset, &epoch) &&
-           epoch < b->leader_epoch && epoch == (int32_t)rw_load_be32(flipped);
+    const int64_t slot = rw_sim_find_entry(w->disk, w->found.s, start);
+    if (slot < 0 || has_rot_in(w, w->found.s, start, start + RW_BATCH_HEADER_SIZE))
+        return false;
+    const struct rw_path path = sibling_of(w->found.s, RW_SUFFIX_BATCHINDEX);
+    const uint64_t at = (uint64_t)(slot + rw_sim_below(RW_ENTRY_BYTES));
+    rw_sim_tell("byte %" PRIu64 " in %s is wrong", at, path.s);
+    RW_ASSERT(rw_sim_disk_rot(w->disk, path.s, at, (uint8_t)(1 << rw_sim_below(8))) == RW_OK);
+    return true;
 }
 
 static bool is_in_budget(const struct walk *w, const char *path, uint64_t from, uint64_t to)
@@ -191,13 +172,14 @@ static void flip_bit(const struct walk *w, uint64_t at)
         at -= 8; /* from the lowest byte of the epoch to that of the offset */
     const uint8_t mask = (uint8_t)(1 << rw_sim_below(8));
     struct rw_batch b;
-    size_t start;
+    size_t start = 0;
     const bool is_in_batch = has_batches && find_batch(w, at, &start, &b);
-    /* Among gaps, an overlap may leave open which of two batches has the wrong offset. */
-    const bool casts_doubt = is_in_batch && at - start < 8 && topic_of(w->found.s) == RW_SIM_KEYED;
-    const uint64_t from = casts_doubt && start > 0 ? start - 1 : at;
-    const uint64_t to = casts_doubt ? start + rw_batch_size(&b) + 1 : at + 1;
-    if ((is_header && !can_be_noticed(w, at, mask)) || !is_in_budget(w, w->found.s, from, to))
+    const bool is_of_batch = is_header && is_in_batch;
+    if (is_of_batch && !rw_sim_has_decay() && rw_sim_chance(30) && flip_entry(w, start))
+        return;
+    /* One of the two copies of each header is spared. */
+    if ((is_of_batch && rw_sim_find_entry(w->disk, w->found.s, start) < 0) ||
+        !is_in_budget(w, w->found.s, at, at + 1))
         return;
     rw_sim_tell("byte %" PRIu64 " of %" PRIu64 " in %s is wrong by %#x", at, w->found_bytes,
                 w->found.s, mask);
@@ -205,8 +187,6 @@ static void flip_bit(const struct walk *w, uint64_t at)
         rw_sim_tell("that is byte %" PRIu64 " of the batch from %" PRId64 " to %" PRId64,
                     at - start, b.base_offset, rw_batch_last_offset(&b));
     RW_ASSERT(rw_sim_disk_rot(w->disk, w->found.s, at, mask) == RW_OK);
-    if (is_in_batch && w->kind == RW_SIM_WRONG_HEADERS && passes_for_previous_epoch(w, start, &b))
-        rw_sim_disk_count_as_written(w->disk, w->found.s, at);
 }
 
 static void cut_file(const struct walk *w, uint64_t at)
@@ -238,12 +218,14 @@ void rw_sim_damage(struct rw_sim_node *n, enum rw_sim_kind kind)
 {
     /* Most side files are indexes, which are only hints. */
     static const char *const parts[] = {"",         "offset-checkpoint", "epoch-checkpoint",
-                                        "manifest", "cold-rows",         ".snapshot"};
+                                        "manifest", "batchindex",        "cold-rows",
+                                        ".snapshot"};
     struct walk w = {.node = n, .disk = n->volume.disk, .kind = kind, .part = ""};
     if (kind == RW_SIM_BAD_SIDE_FILES)
         w.part = parts[rw_sim_below(RW_COUNT(parts) - (rw_sim_has(RW_SIM_TIERED) ? 0 : 2))];
     walk_folder(&w, "/data");
-    if (w.n_found == 0)
+    if (w.n_found == 0 || (rw_name_ends(w.found.s, RW_SUFFIX_BATCHINDEX) &&
+                           has_rot_in(&w, sibling_of(w.found.s, RW_SUFFIX_LOG).s, 0, UINT64_MAX)))
         return;
     rw_sim_tell("the disk of node %d lies", n->id);
     const uint64_t at = (uint64_t)rw_sim_between(0, (int64_t)w.found_bytes - 1);

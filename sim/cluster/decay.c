@@ -2,6 +2,8 @@
  * In a cluster, the budget is one intact copy of each record, on a replica that may lead. A lone
  * broker has no such budget: it must report what is damaged, and nothing else may be missing.
  *
+ * A cluster must repair a corrupt batch in place only if its entry is valid.
+ *
  * Only what lies below a log's synced mark is damaged. Above it, damage can look like a torn write.
  */
 #include "sim/cluster/decay.h"
@@ -137,18 +139,6 @@ static int has_earlier_segment(void *arg, const char *name)
     return rw_name_ends(name, RW_SUFFIX_LOG) && strcmp(name, arg) < 0;
 }
 
-static int has_later_segment(void *arg, const char *name)
-{
-    return rw_name_ends(name, RW_SUFFIX_LOG) && strcmp(name, arg) > 0;
-}
-
-static bool has_damage_from(const struct rw_sim_history *h, int64_t offset)
-{
-    while (offset < h->end && !h->entries[offset].is_damaged)
-        offset++;
-    return offset < h->end;
-}
-
 bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t from, uint64_t to)
 {
     struct rw_vfs *vfs = rw_sim_disk_vfs(n->volume.disk);
@@ -163,10 +153,6 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
         (is_alone && from == 0 && to > 1 &&
          !vfs->ops->list(vfs, dir.s, has_earlier_segment, name.s)))
         return false;
-    /* Among gaps, only the next batch shows a wrong offset. */
-    if (to == UINT64_MAX && h->topic != RW_SIM_MIXED && h->topic != RW_SIM_TRIMMED &&
-        rw_sim_disk_has_rot(n->volume.disk))
-        return false;
     const struct rw_slice file = rw_sim_disk_written(n->volume.disk, path);
     const int64_t mark = synced_mark(n, h);
     struct rw_range hit = {INT64_MAX, 0};
@@ -179,23 +165,13 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
             continue;
         const struct rw_slice batch = {file.p + at, rw_batch_size(&b)};
         if (rw_batch_check(batch.p, batch.n, &b) || rw_batch_last_offset(&b) >= mark ||
+            (!is_alone && rw_sim_find_entry(n->volume.disk, path, at) < 0) ||
             !(is_alone ? may_be_lost(h, &b) : has_twin(n, h, dir.s, batch)))
             return false;
         /* An offset may be wrong already. */
         hit.from = rw_min(hit.from, b.base_offset);
         hit.below = rw_max(hit.below, rw_batch_last_offset(&b) + 1);
     }
-    /* If that next batch is lost already, a lone broker has no evidence left, and can only warn. */
-    const bool is_offset_of_last_batch = to > file.n && to < UINT64_MAX;
-    if (is_alone && is_offset_of_last_batch && has_damage_from(h, hit.below) &&
-        vfs->ops->list(vfs, dir.s, has_later_segment, name.s))
-        return false;
-    /* An intact batch between a corrupt one and lost ones has no neighbour to confirm its offset,
-     * so a compacted log is right to report it as corrupt too. */
-    if (is_alone && h->topic == RW_SIM_KEYED && hit.from < hit.below && at < file.n &&
-        rw_batch_decode(file.p + at, size - at, &b) == RW_OK && at + rw_batch_size(&b) == size &&
-        has_damage_from(h, rw_batch_last_offset(&b) + 1))
-        hit.below = rw_max(hit.below, rw_batch_last_offset(&b) + 1);
     for (int64_t offset = hit.from; is_alone && offset < hit.below; offset++)
         h->entries[offset].is_damaged = true;
     h->corrupted |= (unsigned)(hit.from < hit.below) << (unsigned)n->id;

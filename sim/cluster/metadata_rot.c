@@ -7,6 +7,7 @@
 #include "broker/controller/controller_private.h"
 #include "log/path.h"
 #include "sim/checks/quorum.h"
+#include "sim/cluster/damage.h"
 #include "sim/cluster/outage.h"
 
 #define FOLDER "/data/__cluster_metadata-0"
@@ -75,9 +76,11 @@ static void damage_one_batch(struct rw_sim_node *n)
     struct choice c = {.node = n, .marked = lasting_mark(n)};
     if (vfs->ops->list(vfs, FOLDER, see_file, &c) || c.n_found == 0)
         return;
-    /* A wrong epoch is left to the kind bad-metadata, which knows when it can be noticed. */
+    /* One of the two copies of each header is spared. */
     const int64_t inside =
-        rw_sim_chance(20) ? rw_sim_between(7, 11) : rw_sim_between(CRC_AT, (int64_t)c.size - 1);
+        rw_sim_chance(20) && rw_sim_find_entry(n->volume.disk, c.path.s, c.at) >= 0
+            ? rw_sim_between(0, CRC_AT - 1)
+            : rw_sim_between(CRC_AT, (int64_t)c.size - 1);
     const uint64_t at = c.at + (uint64_t)inside;
     /* A leader exits when it cannot read a record that it has yet to see committed. */
     n->has_bad_disk |= n->process.is_alive;

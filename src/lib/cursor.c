@@ -164,17 +164,12 @@ static int load(struct rollway_cursor *c)
 /* The base offset lies outside of the CRC. Can the batch be what comes at the cursor's offset? */
 static bool is_next(const struct rollway_cursor *c, const struct rw_batch *b)
 {
-    struct rw_batch after;
     const int64_t last = rw_batch_last_offset(b);
-    const size_t end = c->at + rw_batch_size(b);
     if (last < c->offset || last >= rw_log_end(c->log->log))
         return false;
     if (b->base_offset <= c->offset)
         return b->base_offset == c->offset || c->at == c->located;
-    /* After a gap, an offset that is too high shows as an overlap with the following batch. */
-    return !rw_log_is_contiguous(c->log->log) &&
-           (c->at == c->located ||
-            (rw_batch_decode(c->p + end, c->n - end, &after) == RW_OK && after.base_offset > last));
+    return !rw_log_is_contiguous(c->log->log); /* then the read has checked the header */
 }
 
 /* Steps into the next batch that was read. 1, 0: none left (or cut off by a truncation),

@@ -7,10 +7,9 @@
 #include "base/order.h"
 #include "log/checkpoint.h"
 #include "log/journal.h"
-#include "log/lost.h"
+#include "log/close_mark.h"
 #include "log/path.h"
 #include "log/scan.h"
-#include "log/sync_point.h"
 #include "os/os.h"
 
 static int64_t or_default(int64_t v, int64_t fallback)
@@ -227,9 +226,6 @@ static int open_log(struct rollway_log *log)
         return rc;
     if (args.read_only) /* only a refresh counts corrupt batches at the end */
         return rollway_catch_up(log);
-    rc = rw_sync_point_enable(log->log);
-    if (rc)
-        return rollway_fail_code(log, rc, "opening the sync point");
     if (log->is_partition && rw_file_is_in(log->env, log->dir, RW_ROWS_NAME)) {
         log->local_start = rw_log_start(log->log);
         log->cold_start = rw_min(args.start_offset, log->local_start);

@@ -10,7 +10,7 @@
  *   .rollway-clean                     a log of its own, closed cleanly: "0", "1", "<end> <bytes>"
  *
  * .rollway-clean names the end and the size of the log: when another program appended meanwhile, it
- * does not fit and the log is recovered. If the log has shrunk, it proves a loss (log/lost.h).
+ * does not fit and the log is recovered.
  */
 #include "lib/lib.h"
 
@@ -21,7 +21,7 @@
 
 #include "base/assert.h"
 #include "log/checkpoint.h"
-#include "log/lost.h"
+#include "log/close_mark.h"
 #include "log/path.h"
 
 /* ---- checkpoints ---- */

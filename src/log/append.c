@@ -253,10 +253,7 @@ static void stamp(struct rw_append *a, const struct rw_batch *batch)
 static int roll_for(struct rw_log *log, int64_t first, int64_t last)
 {
     const int64_t end = atomic_load(&log->end);
-    if (first == end || last - end <= INT32_MAX)
-        return rw_log_roll_with_reserve(log, end);
-    const int rc = rw_log_list_gap(log, (struct rw_range){end, first});
-    return rc ? rc : rw_log_roll_with_reserve(log, first);
+    return rw_log_roll_with_reserve(log, last - end <= INT32_MAX ? end : first);
 }
 
 /* The first of those that are written together: a new segment when it needs one. */
@@ -320,7 +317,8 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         rw_gather_write(g);
     if (g->failed)
         return g->failed;
-    int64_t next = atomic_load(&log->end), gaps_below = 0, thinned_below = 0;
+    int64_t next = atomic_load(&log->end), thinned_below = 0;
+    bool has_gap = false;
     size_t markers = 0;
     for (size_t at = 0; at < a->n;) {
         struct rw_batch batch;
@@ -331,8 +329,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
                           "not a whole intact batch");
         if (batch.base_offset < next)
             return refuse(&a->info, RW_E_INVAL, "the offsets do not continue the log");
-        if (batch.base_offset > next)
-            gaps_below = rw_batch_last_offset(&batch) + 1;
+        has_gap |= batch.base_offset > next;
         if (batch.records_count <= rw_batch_last_offset(&batch) - next)
             thinned_below = rw_batch_last_offset(&batch) + 1;
         if (batch.producer_id >= 0 &&
@@ -350,7 +347,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
     }
     if (thinned_below) /* nothing tells what the leader has removed there */
         rw_log_note_dropped(log, thinned_below);
-    int rc = gaps_below ? rw_log_admit_gaps(log, gaps_below) : RW_OK;
+    int rc = has_gap ? rw_log_unmark_contiguous(log) : RW_OK;
     if (!rc && !g->is_written)
         rc = make_place(g, a, &item);
     if (!rc && markers)

@@ -4,7 +4,6 @@
  */
 #include "log/state.h"
 
-#include "base/order.h"
 #include "log/checkpoint.h"
 
 bool rw_log_is_marked_contiguous(const struct rw_log *log)
@@ -35,20 +34,4 @@ int rw_log_unmark_contiguous(struct rw_log *log)
     if (!rc)
         log->contiguous = false;
     return rc;
-}
-
-int rw_log_admit_gaps(struct rw_log *log, int64_t below)
-{
-    rw_log_lock(log);
-    log->manifest_file.is_dirty |= log->manifest.gaps_below < below;
-    log->manifest.gaps_below = rw_max(log->manifest.gaps_below, below);
-    atomic_store(&log->gapless_from, rw_max(atomic_load(&log->gapless_from), below));
-    rw_log_unlock(log);
-    return rw_log_unmark_contiguous(log);
-}
-
-int rw_log_admit_gaps_durably(struct rw_log *log, int64_t below)
-{
-    const int rc = rw_log_admit_gaps(log, below);
-    return rc || !log->manifest_file.is_kept ? rc : rw_log_sync_directory(log);
 }

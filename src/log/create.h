@@ -16,7 +16,6 @@ struct rw_dir_syncs *rw_log_dir_syncs(struct rw_log_dir *d);
 /* What a broker knows that saves syncs. */
 struct rw_log_hints {
     struct rw_dir_syncs *parent_syncs; /* of the directory that contains the log's directory */
-    bool expects_epoch_zero;           /* in the first batch; a wrong guess costs one sync */
 };
 
 /* Like rw_log_open(), for a writer. */

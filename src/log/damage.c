@@ -126,11 +126,6 @@ bool rw_log_has_lost_epochs(struct rw_log *log)
            (rw_log_is_damaged(log) || rw_log_bytes(log) == 0);
 }
 
-bool rw_log_may_checkpoint_lag(const struct rw_log *log)
-{
-    return log->may_checkpoint_lag;
-}
-
 bool rw_log_was_short(struct rw_log *log)
 {
     rw_log_lock(log);

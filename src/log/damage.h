@@ -33,14 +33,14 @@ int64_t rw_log_dropped_below(struct rw_log *log);
 bool rw_log_must_be_copied(struct rw_log *log);
 /* [R] Durably. */
 RW_MUST int rw_log_demand_copy(struct rw_log *log);
-/* [R] At the open, its epochs ascended, and a full disk could explain an outdated checkpoint. */
-bool rw_log_may_checkpoint_lag(const struct rw_log *log);
+/* [R] Since the open began, a break was adopted without anything to confirm its header. */
+bool rw_log_has_adopted(const struct rw_log *log);
 /* No leader can check such a log for divergence, so it has to be copied again. */
 bool rw_log_has_lost_epochs(struct rw_log *log);
 
-/* [R] This replica has lost synced records. Opening the log sets the flag if the log ends below its
- * synced mark, or is truncated at a batch that a crash does not explain. Appends do not clear it,
- * because more may be lost than the mark shows. */
+/* [R] This replica has lost synced records. The flag is set if the log ends below its synced
+ * mark, or adopts a break. Appends do not clear it, because more may be lost than the mark shows.
+ */
 bool rw_log_was_short(struct rw_log *log);
 /* [R] The next flush stores the flag. */
 void rw_log_set_short(struct rw_log *log, bool was_short);

@@ -46,9 +46,13 @@ static bool continues_segment(const struct rw_log *log, const uint8_t *bytes, si
                               int64_t now_ms)
 {
     int64_t next = atomic_load(&log->end), max_timestamp = -1;
+    const struct rw_entry *last = &rw_log_active(log)->batches.last;
     struct rw_batch b;
+    if (rw_entry_end_offset(last) != next || rw_entry_end_at(last) != rw_log_active(log)->size)
+        return false;
     for (size_t at = 0; at < n; at += rw_batch_size(&b)) {
-        if (rw_batch_check(bytes + at, n - at, &b) || b.base_offset != next)
+        if (rw_batch_check(bytes + at, n - at, &b) || b.base_offset != next ||
+            b.leader_epoch != last->epoch)
             return false;
         next = rw_batch_last_offset(&b) + 1;
         if (b.max_timestamp > max_timestamp)

@@ -26,7 +26,7 @@ struct rw_log_direct {
     int64_t now_ms;
 };
 
-/* [W] False: they need rw_log_append(), because they are not intact, leave a gap or need a new
+/* [W] False: they need rw_log_append(), because they are not intact, have a break or need a new
  * segment, or because the pool is used up. */
 bool rw_log_direct_begin(struct rw_log_direct *d, struct rw_log *log, const uint8_t *bytes,
                          size_t n, int64_t now_ms);

@@ -14,7 +14,7 @@
 
 void rw_epochs_init(struct rw_epochs *e)
 {
-    *e = (struct rw_epochs){.unsaved = INT64_MAX};
+    *e = (struct rw_epochs){0};
 }
 
 void rw_epochs_deinit(struct rw_epochs *e)
@@ -38,43 +38,31 @@ int rw_epochs_reserve(struct rw_epochs *e, size_t n)
     return RW_OK;
 }
 
-static void changed(struct rw_epochs *e, int64_t from)
-{
-    e->dirty = true;
-    if (from < e->unsaved)
-        e->unsaved = from;
-}
-
 void rw_epochs_assign(struct rw_epochs *e, int32_t epoch, int64_t offset)
 {
     if (epoch < 0)
         return;
     while (e->n && (e->at[e->n - 1].epoch >= epoch || e->at[e->n - 1].start >= offset)) {
-        /* Also after a higher epoch, which may be corrupt, this one keeps its earlier batches. */
         if (e->at[e->n - 1].epoch == epoch && e->at[e->n - 1].start <= offset)
             return;
-        changed(e, e->at[--e->n].start);
-        e->went_back |= e->at[e->n].start < offset;
+        e->n--;
     }
     RW_ASSERT(e->n < e->cap);
     e->at[e->n++] = (struct rw_epoch){epoch, offset};
-    changed(e, offset);
+    e->dirty = true;
 }
 
 void rw_epochs_clear(struct rw_epochs *e)
 {
     e->n = 0;
-    e->went_back = false;
-    changed(e, 0);
+    e->dirty = true;
 }
 
-/* From `end` on, not from the entries: what the file still says of them is found to be wrong only
- * by who recovers from there. */
 void rw_epochs_truncate_end(struct rw_epochs *e, int64_t end)
 {
     while (e->n && e->at[e->n - 1].start >= end) {
         e->n--;
-        changed(e, end);
+        e->dirty = true;
     }
 }
 

@@ -17,11 +17,7 @@ struct rw_epoch {
 struct rw_epochs {
     struct rw_epoch *at;
     size_t n, cap;
-    bool dirty;     /* differs from the file */
-    bool went_back; /* an older epoch followed a later one, whose batches it does not tell of */
-    /* Below this offset the file says what the cache says; INT64_MAX: everywhere. Who recovers from
-     * a point above it would not find what is missing. */
-    int64_t unsaved;
+    bool dirty; /* differs from the file */
 };
 
 void rw_epochs_init(struct rw_epochs *e);

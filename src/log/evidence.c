@@ -3,18 +3,6 @@
 
 #include "base/crc32c.h"
 #include "log/checkpoint.h"
-#include "log/sync_point.h"
-
-static int checksum_previous_epochs(struct rw_epochs epochs, struct rw_buf *text, int64_t *ret_crc)
-{
-    epochs.n--;
-    rw_buf_clear(text);
-    rw_epochs_format(&epochs, text);
-    if (text->failed)
-        return RW_E_NOMEM;
-    *ret_crc = rw_crc32c(0, text->p, text->n);
-    return RW_OK;
-}
 
 static int load_epochs(struct rw_log *log, struct rw_log_evidence *e)
 {
@@ -25,18 +13,14 @@ static int load_epochs(struct rw_log *log, struct rw_log_evidence *e)
         rc = rw_file_load(log->env, path.s, &text);
     if (!rc)
         rc = rw_epochs_parse(&log->epochs, (const char *)text.p, text.n);
-    if (rc != RW_E_NOT_FOUND)
-        e->epochs_state = rc ? RW_FILE_CORRUPT : RW_FILE_READABLE;
-    e->epochs_crc = rc ? RW_NO_EPOCHS_FILE_CRC : rw_crc32c(0, text.p, text.n);
+    e->epochs_crc = rc ? RW_NO_EPOCHS_CRC : (int64_t)rw_crc32c(0, text.p, text.n);
     e->first_epoch_start = log->epochs.n ? log->epochs.at[0].start : INT64_MAX;
-    e->previous_epochs_crc = RW_NO_EPOCHS_CRC;
-    if (log->epochs.n > 1)
-        rc = checksum_previous_epochs(log->epochs, &text, &e->previous_epochs_crc);
+    log->epochs.dirty = rc && rc != RW_E_NOT_FOUND;
     rw_buf_deinit(&text);
     return rc != RW_E_NOT_FOUND && rw_read_has_failed(rc) ? rc : RW_OK;
 }
 
-/* Kafka's compaction leaves gaps, and knows nothing of a manifest or of the mark. */
+/* Kafka's compaction leaves gaps, and knows nothing of our files. */
 static int allow_for_kafka(struct rw_log *log)
 {
     int64_t cleaned;
@@ -44,7 +28,7 @@ static int allow_for_kafka(struct rw_log *log)
     if (rc)
         return rc;
     if (cleaned >= 0 && cleaned != log->manifest.kafka_cleaned)
-        log->manifest.first = log->manifest.gaps_below = log->manifest.dropped_below = INT64_MAX;
+        log->manifest.first = log->manifest.indexed_from = log->manifest.dropped_below = INT64_MAX;
     rw_log_note_number(log, &log->manifest.kafka_cleaned, cleaned);
     log->contiguous = rw_log_is_marked_contiguous(log);
     if (cleaned >= 0 && !log->read_only)
@@ -67,10 +51,8 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
                            struct rw_log_evidence *e)
 {
     struct rw_log *log = l->log;
-    *e = (struct rw_log_evidence){.read_only = log->read_only,
-                                  .is_served = log->is_served,
+    *e = (struct rw_log_evidence){.is_served = log->is_served,
                                   .is_replica = log->is_replica,
-                                  .is_synced_always = rw_log_is_synced_always(log),
                                   .is_compacted = log->config.cleanup_compact,
                                   .is_untiered = args->is_untiered,
                                   .start = args->start_offset,
@@ -86,15 +68,14 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
     if (!rc)
         rc = rw_log_load_manifest(log, e);
     e->was_synced_always = log->manifest.is_synced_always;
-    rw_log_note_policy(log, !args->clean);
+    rw_log_note_policy(log);
     if (!rc && l->has_old_labels)
         rc = rw_log_convert_old_labels(log);
-    if (!rc && l->has_sync_point && !log->is_served)
-        rc = rw_sync_point_load(log, &e->sync_point);
+    if (!rc && l->has_sync_point)
+        rc = rw_log_read_old_sync_point(log, &e->synced);
     if (!rc)
         rc = load_epochs(log, e);
     if (!rc)
         rc = allow_for_kafka(log);
-    e->is_contiguous = log->contiguous;
     return rc || !log->is_served || e->manifest_state == RW_FILE_READABLE ? rc : examine_size(l, e);
 }

@@ -202,7 +202,9 @@ static int open_and_pin(struct cached_file *f)
         return rc;
     if (opened != RW_E_NOT_FOUND)
         return opened == RW_E_LIMIT || opened == RW_E_NOMEM ? opened : RW_E_IO;
-    if (!f->is_writable || strcmp(f->suffix, RW_SUFFIX_LOG) == 0) /* a writer rebuilds indexes */
+    /* A writer rebuilds the other indexes while the log is open. */
+    if (!f->is_writable || strcmp(f->suffix, RW_SUFFIX_LOG) == 0 ||
+        strcmp(f->suffix, RW_SUFFIX_BATCHINDEX) == 0)
         f->cache->is_stale = true;
     return f->is_writable ? RW_E_IO : opened;
 }

@@ -15,7 +15,7 @@
 
 #include "env/env.h"
 
-enum { RW_IDLE_FILES_MAX = 12, RW_DIRTY_FILES_MAX = 12 };
+enum { RW_IDLE_FILES_MAX = 16, RW_DIRTY_FILES_MAX = 16 };
 
 /* Such a code says nothing about the bytes, and must not be taken for damage. */
 static inline bool rw_read_has_failed(int code)

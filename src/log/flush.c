@@ -9,9 +9,9 @@
  */
 #include "log/zeros_ahead.h"
 
+#include "log/cut_file.h"
 #include "log/file_budget.h"
 #include "log/path.h"
-#include "log/sync_point.h"
 
 #define SHORTAGE_WAIT_US (100 * 1000)
 #define SHORTAGE_WAITS   100
@@ -54,13 +54,24 @@ static int check_file(struct rw_log *log, const struct rw_segment *s, uint64_t s
     return active ? rw_log_fail(log, RW_E_IO, what, s->base) : RW_OK;
 }
 
-/* size: of what is to be synced. */
-static int sync_segment(struct rw_log *log, struct rw_segment *s, uint64_t size, bool sealed)
+/* What a round of the flush covers. */
+struct round {
+    uint64_t size;
+    uint32_t slots;
+    struct rw_entry last;
+    bool is_sealed;
+};
+
+static int sync_segment(struct rw_log *log, struct rw_segment *s, const struct round *r)
 {
-    int rc = s->file->ops->sync_data(s->file);
-    if (rc)
-        return rc;
-    return sealed ? rw_log_sync_indexes(log, s) : check_file(log, s, size);
+    int rc = rw_batch_index_sync_breaks(log, s);
+    if (!rc)
+        rc = s->file->ops->sync_data(s->file);
+    if (!rc && !r->is_sealed)
+        rc = check_file(log, s, r->size);
+    if (!rc)
+        rc = rw_batch_index_mark_synced(log, s, r->slots, r->last);
+    return rc || !r->is_sealed ? rc : rw_log_sync_indexes(log, s);
 }
 
 /* A directory is opened to be synced: without a descriptor for it nothing has been tried yet. */
@@ -100,28 +111,14 @@ int rw_log_sync_directory(struct rw_log *log)
     return RW_OK;
 }
 
-/* First, and after it is settled what this round covers: a durable record's epoch must be known
- * after a crash. A failure is no reason to stop: the recovery point stays behind, and the epochs
- * are found again by reading the log from there. */
-static void write_epochs(struct rw_log *log)
+/* The batch indexes have the epochs, so a failure is no reason to stop. The checkpoint is synced
+ * with a sealed segment, and then stands in for its batch index if that is lost. */
+static void write_epochs(struct rw_log *log, bool durably)
 {
-    int rc = rw_log_write_epochs(log);
+    int rc = rw_log_write_epochs(log, durably);
     if (rc)
         rw_diag(log->env->diag, RW_WARN, "log", "cannot write the epoch checkpoint",
                 rw_kv_str("dir", log->dir), rw_kv_code("error", rc));
-}
-
-/* Before a record behind `base` counts as durable. The checkpoints lag by seconds, in which
- * recovery would take a missing segment for a torn end, and remove all that follows. */
-static int store_sealed_below(struct rw_log *log, int64_t base)
-{
-    rw_log_lock(log);
-    const bool is_due = log->manifest.sealed_below < base;
-    rw_log_unlock(log);
-    if (!is_due)
-        return RW_OK;
-    rw_log_note_number(log, &log->manifest.sealed_below, base);
-    return rw_log_sync_manifest(log);
 }
 
 static int flush_to(struct rw_log *log, int64_t target)
@@ -137,19 +134,14 @@ static int flush_to(struct rw_log *log, int64_t target)
             return RW_OK;
         }
         rw_segment_ref(s);
-        uint64_t size = s->size;
-        bool sealed = s->sealed;
-        const struct rw_sync_point point = {covers, s->base, (uint32_t)log->last_at, (uint32_t)size,
-                                            log->last_crc};
+        const uint64_t size = s->size;
+        const bool sealed = s->sealed;
+        const struct round round = {size, s->batches.n, s->batches.last, sealed};
         rw_log_unlock(log);
-        write_epochs(log);
+        write_epochs(log, sealed);
         rc = rw_log_sync_directory(log);
-        if (!rc && (rc = sync_segment(log, s, size, sealed)) != RW_OK)
+        if (!rc && (rc = sync_segment(log, s, &round)) != RW_OK)
             rc = rw_log_fail(log, rc, "syncing a segment", s->base);
-        if (!rc)
-            rc = store_sealed_below(log, sealed ? covers : s->base);
-        if (!rc && !sealed)
-            rw_sync_point_store(log, &point);
         rw_log_lock(log);
         bool again = s->sealed && !sealed; /* meanwhile: its indexes are still to be synced */
         if (!rc) {
@@ -193,7 +185,9 @@ static int store_due_manifest(struct rw_log *log)
 
 static int try_flush(struct rw_log *log, int64_t target)
 {
-    write_epochs(log);
+    if (atomic_load(&log->cuts) == RW_CUTS_GIVEN_UP && rw_log_remove_cuts(log))
+        rw_diag(log->env->diag, RW_WARN, "log", "cannot remove the bytes that recovery has cut",
+                rw_kv_str("dir", log->dir));
     rw_log_lock(log);
     const bool renames = has_unsynced_deleted(log);
     rw_log_unlock(log);
@@ -219,6 +213,8 @@ static int sync_sealed_files(struct rw_log *log)
         rc = s->file->ops->sync_data(s->file);
         if (!rc)
             rc = rw_segment_sync_indexes(s);
+        if (!rc)
+            rc = rw_batch_index_sync(log, s);
         if (rc)
             rc = rw_log_fail(log, rc, "syncing a sealed segment", s->base);
         rw_segment_unref(s);
@@ -257,7 +253,8 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
         if (target > atomic_load(&log->end))
             target = atomic_load(&log->end);
         if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log) &&
-            log->agreeing <= log->agreed && !log->is_manifest_due)
+            log->agreeing <= log->agreed && !log->is_manifest_due &&
+            atomic_load(&log->cuts) != RW_CUTS_GIVEN_UP)
             break;
         if (atomic_load(&log->state)) {
             rc = RW_E_OFFLINE;

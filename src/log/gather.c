@@ -76,7 +76,11 @@ int rw_log_reserve(struct rw_log *log, uint64_t n)
     int rc = s->file->ops->reserve(s->file, s->size + n);
     if (rc == RW_OK)
         s->reserved = s->size + n;
-    return rc;
+    /* A new leader epoch needs its entry, and all before it. */
+    struct rw_file *entries = log->config.keep_reserved ? s->batches.file : NULL;
+    return rc || !entries
+               ? rc
+               : entries->ops->reserve(entries, (uint64_t)s->batches.n * RW_ENTRY_BYTES + n / 4);
 }
 
 /*
@@ -89,14 +93,18 @@ int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s)
 {
     uint64_t size = 0;
     int rc = s->file->ops->size(s->file, &size);
-    if (!rc && size <= s->size)
-        return RW_OK; /* nothing arrived */
+    const bool has_arrived = rc || size > s->size;
+    if (!has_arrived && !s->batches.is_ahead)
+        return RW_OK;
     rw_log_lock(log);
     rw_log_take_token(log);
     rw_log_unlock(log);
-    rc = s->file->ops->truncate(s->file, s->size);
-    s->reserved = s->file_end = s->size;
-    if (!rc)
+    rc = rw_batch_index_cut(log, s, s->size);
+    if (!rc && has_arrived) {
+        rc = s->file->ops->truncate(s->file, s->size);
+        s->reserved = s->file_end = s->size;
+    }
+    if (!rc && has_arrived)
         rc = s->file->ops->sync_full(s->file);
     if (rc)
         rw_log_fail(log, rc, "cutting off a torn append", atomic_load(&log->end));
@@ -115,16 +123,73 @@ int rw_gather_write_failed(struct rw_log *log, struct rw_segment *s, int code)
     return code == RW_E_FULL ? RW_E_FULL : RW_E_IO;
 }
 
+/* Calls `each` with the entry of every gathered batch, until it returns true. */
+static bool any_entry(const struct rw_gather *g, uint64_t at,
+                      bool (*each)(void *arg, const struct rw_entry *e), void *arg)
+{
+    for (const struct rw_gathered *item = g->items; item < g->items + g->n; item++) {
+        struct rw_batch b = item->last;
+        for (size_t done = 0; done < item->append->n; done += rw_batch_size(&b)) {
+            const int rc = item->batches == 1 ? RW_OK
+                                              : rw_batch_decode(item->append->bytes + done,
+                                                                item->append->n - done, &b);
+            RW_ASSERT(rc == RW_OK);
+            const struct rw_entry e = rw_entry_of(&b, at + done);
+            if (each(arg, &e))
+                return true;
+        }
+        at += item->append->n;
+    }
+    return false;
+}
+
+static bool is_break(void *arg, const struct rw_entry *e)
+{
+    struct rw_entry *before = arg;
+    const bool is = rw_entry_is_break(before, e);
+    *before = *e;
+    return is;
+}
+
+static bool add_entry(void *arg, const struct rw_entry *e)
+{
+    rw_entry_add(arg, e);
+    return false;
+}
+
+/* A break's entry is written before its batch. */
+static int write_breaks(const struct rw_gather *g, struct rw_segment *s)
+{
+    struct rw_entry before = s->batches.last;
+    struct rw_buf entries = {0};
+    if (!any_entry(g, s->size, is_break, &before))
+        return RW_OK;
+    (void)any_entry(g, s->size, add_entry, &entries);
+    const int rc = entries.failed
+                       ? RW_E_NOMEM
+                       : rw_batch_index_write_ahead(g->log, s, rw_slice(entries.p, entries.n));
+    rw_buf_deinit(&entries);
+    return rc;
+}
+
+static int write_once(struct rw_gather *g, struct rw_segment *s, size_t zeros)
+{
+    const int rc = write_breaks(g, s);
+    return rc ? rc : rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, zeros);
+}
+
 static int write_all(struct rw_gather *g, struct rw_segment *s, size_t zeros)
 {
     struct rw_log *log = g->log;
     if (rw_fault_fires(log->env->fault, "log.append.before_write"))
         return rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->end));
     rw_gather_reserve(log, s, g->bytes);
-    int rc = rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, zeros);
+    int rc = write_once(g, s, zeros);
     /* There may be room for what counts. */
     if (rc == RW_E_FULL && zeros && rw_gather_cut_off(log, s) == RW_OK)
-        rc = rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, 0);
+        rc = write_once(g, s, 0);
+    if (rc == RW_E_NOMEM || rc == RW_E_LIMIT) /* nothing was written */
+        return rc;
     return rc ? rw_gather_write_failed(log, s, rc) : RW_OK;
 }
 
@@ -150,6 +215,8 @@ static void index_written_batch(struct rw_log *log, const struct rw_batch *batch
     rw_log_note_producer(log, batch, bytes, now_ms);
     rw_log_lock(log);
     rw_segment_note(s, batch, s->size + at, log->config.index_interval_bytes);
+    const struct rw_entry entry = rw_entry_of(batch, s->size + at);
+    rw_batch_index_add(&s->batches, &entry);
     rw_log_remember_last(log, s->size + at, batch->crc);
     rw_tail_add(log, batch, bytes, s->size + at);
     rw_epochs_assign(&log->epochs, batch->leader_epoch, batch->base_offset);
@@ -188,6 +255,9 @@ static int store(struct rw_gather *g)
         if (rc)
             return rc;
     }
+    const int rc = rw_batch_index_make_room(log, s, g->batches);
+    if (rc && rc != RW_E_FULL)
+        return rc == RW_E_NOMEM ? rc : rw_log_fail(log, RW_E_IO, "writing a batch index", s->base);
     if (!g->is_written)
         return write_all(g, s, zeros);
     if (s->size + g->bytes > s->file_end)

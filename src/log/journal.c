@@ -7,6 +7,7 @@
 #include "base/bisect.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "log/checkpoint.h"
 
 #define NAME_PREFIX "rollway-journal-"
@@ -52,22 +53,30 @@ int rw_journal_entries_list(struct rw_journal_entries *j)
     return j->env->vfs->ops->list(j->env->vfs, j->dir, note_file, j);
 }
 
-/* Up to the first entry that is not whole: nothing behind it was acknowledged. */
+/* An invalid entry may be a corrupt one, so the search for valid ones goes on after it. */
 static int parse_entries(struct rw_journal_entries *j, const struct rw_journal_found *f)
 {
     struct rw_batch b;
-    for (size_t at = 0; f->content.n - at > RW_JOURNAL_AT_BATCH;
-         at += RW_JOURNAL_AT_BATCH + rw_batch_size(&b)) {
+    bool follows_invalid = false;
+    for (size_t at = 0, step; f->content.n - at > RW_JOURNAL_AT_BATCH + RW_BATCH_HEADER_SIZE - 1;
+         at += step) {
         uint8_t *bytes = f->content.p + at, *batch = bytes + RW_JOURNAL_AT_BATCH;
-        if (rw_batch_check(batch, f->content.n - at - RW_JOURNAL_AT_BATCH, &b) ||
-            rw_load_be32(bytes) != rw_journal_checksum(f->id, bytes, rw_batch_size(&b)))
-            break;
+        const bool is_batch =
+            batch[RW_BATCH_MAGIC_AT] == RW_BATCH_MAGIC &&
+            rw_batch_check(batch, f->content.n - at - RW_JOURNAL_AT_BATCH, &b) == RW_OK;
+        step = is_batch ? RW_JOURNAL_AT_BATCH + rw_batch_size(&b) : 1;
+        if (!is_batch ||
+            rw_load_be32(bytes) != rw_journal_checksum(f->id, bytes, rw_batch_size(&b))) {
+            follows_invalid = true;
+            continue;
+        }
         struct rw_journal_entry e = {.partition =
                                          (int32_t)rw_load_be32(bytes + RW_JOURNAL_AT_PARTITION),
                                      .leader_epoch = b.leader_epoch,
                                      .offset = b.base_offset,
                                      .last_offset = rw_batch_last_offset(&b),
                                      .file_id = f->id,
+                                     .follows_invalid = follows_invalid,
                                      .batch = batch,
                                      .n = rw_batch_size(&b)};
         memcpy(&e.topic_id, bytes + RW_JOURNAL_AT_TOPIC, sizeof(e.topic_id));
@@ -137,7 +146,13 @@ int64_t rw_journal_entries_end(const struct rw_journal_entries *j, struct rw_log
 {
     const struct rw_journal_entry *first;
     const size_t n = rw_journal_entries_of(j, rw_log_topic_id(log), partition, &first);
-    return !first || is_erased(j, &first[n - 1]) ? 0 : first[n - 1].last_offset + 1;
+    int64_t end = 0;
+    if (!first || is_erased(j, &first[n - 1]))
+        return 0;
+    for (const struct rw_journal_entry *e = first; e < first + n; e++)
+        if (!e->follows_invalid || e->offset <= rw_max(end, rw_log_end(log)))
+            end = rw_max(end, e->last_offset + 1);
+    return end;
 }
 
 int64_t rw_journal_entries_cover(const struct rw_journal_entries *j, struct rw_uuid topic_id,

@@ -25,6 +25,7 @@ struct rw_journal_entry {
     int32_t partition, leader_epoch;
     int64_t offset, last_offset;
     uint64_t file_id;
+    bool follows_invalid; /* bytes of its file, so it may be part of an interrupted write */
     uint8_t *batch;
     size_t n;
 };
@@ -47,7 +48,8 @@ RW_MUST int rw_journal_entries_load(struct rw_journal_entries *j);
 size_t rw_journal_entries_of(const struct rw_journal_entries *j, struct rw_uuid topic_id,
                              int32_t partition, const struct rw_journal_entry **ret_first);
 /* The offset behind the last entry of this log; 0 if it has none. A log that ends below it has lost
- * records. Beside a running broker that holds only if the log was opened after the load. */
+ * records. An entry that follows invalid bytes counts only if it continues the log. Beside a
+ * running broker that holds only if the log was opened after the load. */
 int64_t rw_journal_entries_end(const struct rw_journal_entries *j, struct rw_log *log,
                                int32_t partition);
 /* The high watermark vouches for the log's own files only below this offset: from here on up to it

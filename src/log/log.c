@@ -16,7 +16,6 @@
 #include "log/create.h"
 #include "log/descriptors.h"
 #include "log/file_budget.h"
-#include "log/sync_point.h"
 #include "log/tail.h"
 
 void rw_log_config_init(struct rw_log_config *c)
@@ -113,7 +112,6 @@ static void log_free(struct rw_log *log)
     for (size_t i = 0; i < log->deleted_n; i++)
         rw_segment_unref(log->deleted[i]);
     rw_file_cache_free(log->files);
-    rw_file_close(log->sync_point);
     rw_tail_unref(log->tail);
     rw_free(log->segments);
     rw_free(log->deleted);
@@ -147,7 +145,7 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     log->snapshot_at = -1;
     log->agreeing = log->agreed = -1;
     rw_manifest_init(&log->manifest);
-    log->epochs_writing = log->deleted_unsynced.first = INT64_MAX;
+    log->deleted_unsynced.first = INT64_MAX;
     rw_epochs_init(&log->epochs);
     rw_producers_init(&log->producers);
     rw_buf_init(&log->text);
@@ -243,6 +241,19 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
 
 #define OPEN_TRIES 100
 
+/* Beside a writer a segment may be gone between the look at the directory and its opening. A writer
+ * begins anew each time it has dropped outdated entries, because they were evidence. */
+static int open_anew(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
+                     const struct rw_log_open_args *args, const struct rw_log_hints *hints,
+                     size_t idle_files_max, struct rw_log **ret_log)
+{
+    int rc, tries = 0;
+    do
+        rc = open_once(env, dir, config, args, hints, idle_files_max, ret_log);
+    while (args->read_only ? rc == RW_E_NOT_FOUND && tries++ < OPEN_TRIES : rc == RW_E_AGAIN);
+    return rc;
+}
+
 int rw_log_open(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
                 const struct rw_log_open_args *args, struct rw_log **ret_log)
 {
@@ -253,7 +264,7 @@ int rw_log_open_hinted(const struct rw_env *env, const char *dir,
                        const struct rw_log_config *config, const struct rw_log_open_args *args,
                        const struct rw_log_hints *hints, struct rw_log **ret_log)
 {
-    return open_once(env, dir, config, args, hints, RW_IDLE_FILES_MAX, ret_log);
+    return open_anew(env, dir, config, args, hints, RW_IDLE_FILES_MAX, ret_log);
 }
 
 int rw_log_open_keeping(const struct rw_env *env, const char *dir,
@@ -261,11 +272,7 @@ int rw_log_open_keeping(const struct rw_env *env, const char *dir,
                         size_t idle_files_max, struct rw_log **ret_log)
 {
     const struct rw_log_hints none = {.parent_syncs = &(struct rw_dir_syncs){0}};
-    int rc = open_once(env, dir, config, args, &none, idle_files_max, ret_log);
-    /* Beside a writer a segment may be gone between the look at the directory and its opening. */
-    for (int i = 0; i < OPEN_TRIES && args->read_only && rc == RW_E_NOT_FOUND; i++)
-        rc = open_once(env, dir, config, args, &none, idle_files_max, ret_log);
-    return rc;
+    return open_anew(env, dir, config, args, &none, idle_files_max, ret_log);
 }
 
 /* Everything that makes the next open skip the scan. */
@@ -282,12 +289,13 @@ static int close_cleanly(struct rw_log *log)
     if (!rc && log->config.keep_reserved && has_zeros && reserved > active->size)
         (void)active->file->ops->reserve(active->file, reserved);
     if (!rc && log->closed_end == atomic_load(&log->end) &&
-        log->closed_changes == log->dir_changes && !log->epochs.dirty && !active->cut)
+        log->closed_changes == log->dir_changes && !log->epochs.dirty &&
+        !log->are_epochs_unsynced && !active->cut)
         return rw_log_sync_manifest(log); /* the rest is as it was found */
     if (!rc)
         rc = rw_log_flush_all(log);
     if (!rc)
-        rc = rw_log_write_epochs(log); /* where the flush could not, it went on without */
+        rc = rw_log_write_epochs(log, true);
     if (!rc)
         rc = rw_log_write_snapshot(log, atomic_load(&log->end), true);
     /* Indexes can be rebuilt, but a clean log is opened without looking at every entry. */
@@ -304,8 +312,6 @@ int rw_log_close(struct rw_log *log, bool clean)
     rw_log_unlock(log);
     if (clean && !rc && !log->read_only)
         rc = close_cleanly(log);
-    if (clean && !rc)
-        rc = rw_sync_point_remove(log);
     rw_log_lock(log);
     rw_log_give_token(log);
     rw_log_unlock(log);
@@ -352,11 +358,6 @@ void rw_log_become_replica(struct rw_log *log)
     log->is_replica = true;
 }
 
-bool rw_log_is_suspect(const struct rw_log *log)
-{
-    return log->is_suspect;
-}
-
 bool rw_log_is_contiguous(const struct rw_log *log)
 {
     return atomic_load(&log->contiguous);
@@ -382,10 +383,6 @@ int64_t rw_log_recovery_point(const struct rw_log *log)
     struct rw_log *l = unconst(log);
     rw_log_lock(l);
     int64_t point = atomic_load(&l->durable);
-    if (l->epochs.unsaved < point)
-        point = l->epochs.unsaved;
-    if (l->epochs_writing < point)
-        point = l->epochs_writing;
     if (l->deleted_unsynced.first < point)
         point = l->deleted_unsynced.first;
     rw_log_unlock(l);
@@ -477,6 +474,7 @@ void rw_log_configure(struct rw_log *log, const struct rw_log_config *config)
 {
     rw_log_lock(log);
     log->config = *config;
-    rw_log_note_policy(log, log->epochs.dirty);
+    log->is_manifest_due |= log->manifest.is_synced_always && !rw_log_is_synced_always(log);
+    rw_log_note_policy(log);
     rw_log_unlock(log);
 }

@@ -21,7 +21,7 @@
 struct rw_log;
 
 /* The files of a segment. The active one keeps them open; sealed ones open them on demand. */
-#define RW_LOG_FILES 3
+#define RW_LOG_FILES 4
 
 /* Kafka's defaults. */
 void rw_log_config_init(struct rw_log_config *c);
@@ -37,14 +37,13 @@ struct rw_log_open_args {
     bool was_short;         /* rw_log_was_short(), for a log that has no readable manifest */
     bool is_untiered;       /* so no program can have left its first segments to tiered storage */
     int64_t recovery_point; /* offset from recovery-point-offset-checkpoint; 0 scans everything */
-    /* The synced mark is the highest of the recovery point and these two. No intact batch below it
+    /* Witnesses of the synced mark (verdict.h), like the recovery point. No intact batch below it
      * is cut. Unlike the recovery point, they also keep offsets below them from being given again.
      */
     int64_t synced;
     int64_t committed;       /* counts only if the log was synced before each acknowledgement */
     int64_t journal_from;    /* the caller can append the batches from this offset on; 0: none */
     int64_t start_offset;    /* from log-start-offset-checkpoint; 0 when unknown */
-    int64_t epochs_below;    /* no batch can have this leader epoch or a later one; 0: unknown */
     struct rw_uuid topic_id; /* zero: keep what partition.metadata says, or have none */
     const char *topic_name;  /* for diagnostics; may be NULL */
 };
@@ -57,9 +56,6 @@ RW_MUST int rw_log_open(const struct rw_env *env, const char *dir,
                         struct rw_log **ret_log);
 /* Offsets have no gaps but where something is damaged. */
 bool rw_log_is_contiguous(const struct rw_log *log);
-/* The open has found nothing that confirms the leader epochs of this replica's batches. It must not
- * lead before its log was compared. */
-bool rw_log_is_suspect(const struct rw_log *log);
 /* [W] clean: flush, write index tails and the producer snapshot first. log may be NULL. The handle
  * is gone in any case; the code says whether everything is on disk. */
 int rw_log_close(struct rw_log *log, bool clean);
@@ -176,8 +172,7 @@ RW_MUST int rw_log_roll(struct rw_log *log);
 int64_t rw_log_start(const struct rw_log *log);
 int64_t rw_log_end(const struct rw_log *log);
 int64_t rw_log_durable(const struct rw_log *log);
-/* What to give to the next open as the recovery point: the durable offset, or less while leader
- * epochs below it could not be written and have to be read from the batches again, or while
+/* What to give to the next open as the recovery point: the durable offset, or less while
  * segments that were deleted before their sync may come back. */
 int64_t rw_log_recovery_point(const struct rw_log *log);
 uint64_t rw_log_bytes(const struct rw_log *log);

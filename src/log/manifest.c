@@ -11,19 +11,15 @@ enum { AT_VERSION = 4, AT_FLAGS = 5, AT_COUNTS = 6, AT_SEQUENCE = 8, AT_NUMBERS 
 enum { AT_RANGES = AT_NUMBERS + 8 * NUMBERS, AT_DELETED_BELOW = RW_MANIFEST_SLOT_BYTES - 8 };
 enum { AT_SEALED_BELOW = AT_DELETED_BELOW - 8, AT_DROPPED_BELOW = AT_SEALED_BELOW - 8 };
 enum { AT_EMPTIED_EPOCH = AT_DROPPED_BELOW - 8, AT_EMPTIED_AT = AT_EMPTIED_EPOCH - 8 };
-enum { AT_OUTDATED_EPOCHS_CRC = AT_EMPTIED_AT - 8 };
-enum {
-    AT_OFFLOADED_BELOW = AT_OUTDATED_EPOCHS_CRC - 16,
-    AT_OFFLOADED_STAMP = AT_OFFLOADED_BELOW + 8
-};
+enum { AT_OFFLOADED_BELOW = AT_EMPTIED_AT - 24, AT_OFFLOADED_STAMP = AT_OFFLOADED_BELOW + 8 };
+enum { AT_INDEXED_FROM = AT_OFFLOADED_BELOW - 8 };
 
 void rw_manifest_init(struct rw_manifest *m)
 {
     *m = (struct rw_manifest){.first = INT64_MAX,
-                              .sealed_below = INT64_MAX,
-                              .gaps_below = INT64_MAX,
+                              .indexed_from = INT64_MAX,
                               .dropped_below = INT64_MAX,
-                              .epochs_crc = RW_NO_EPOCHS_CRC,
+                              .old = {INT64_MAX, RW_NO_EPOCHS_CRC},
                               .agreed_epoch = -1,
                               .kafka_cleaned = -1,
                               .replay_from = INT64_MAX};
@@ -45,7 +41,7 @@ static uint8_t *encode_ranges(const struct rw_ranges *set, uint8_t *at)
 
 void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t *ret_slot)
 {
-    const int64_t numbers[NUMBERS] = {m->first,        m->gaps_below,    m->epochs_crc,
+    const int64_t numbers[NUMBERS] = {m->first,        INT64_MAX,        RW_NO_EPOCHS_CRC,
                                       m->agreed_epoch, m->kafka_cleaned, m->replay_from};
     memset(ret_slot, 0, RW_MANIFEST_SLOT_BYTES);
     ret_slot[AT_VERSION] = VERSION;
@@ -60,11 +56,11 @@ void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t 
     (void)encode_ranges(&m->damage, encode_ranges(&m->gaps, ret_slot + AT_RANGES));
     /* Earlier releases write zeros here, which must not pass for offset 0. */
     rw_store_be64(ret_slot + AT_DROPPED_BELOW, (uint64_t)(INT64_MAX - m->dropped_below));
-    rw_store_be64(ret_slot + AT_SEALED_BELOW, (uint64_t)m->sealed_below);
+    rw_store_be64(ret_slot + AT_INDEXED_FROM, (uint64_t)(INT64_MAX - m->indexed_from));
+    rw_store_be64(ret_slot + AT_SEALED_BELOW, INT64_MAX);
     rw_store_be64(ret_slot + AT_DELETED_BELOW, (uint64_t)m->deleted_below);
     rw_store_be64(ret_slot + AT_EMPTIED_AT, (uint64_t)m->emptied_at);
     rw_store_be64(ret_slot + AT_EMPTIED_EPOCH, (uint64_t)m->emptied_epoch);
-    rw_store_be64(ret_slot + AT_OUTDATED_EPOCHS_CRC, (uint64_t)m->outdated_epochs_crc);
     rw_store_be64(ret_slot + AT_OFFLOADED_BELOW, (uint64_t)m->offloaded.below);
     rw_store_be64(ret_slot + AT_OFFLOADED_STAMP, (uint64_t)m->offloaded.stamp);
     rw_store_be32(ret_slot, checksum(ret_slot));
@@ -82,7 +78,8 @@ static const uint8_t *decode_ranges(const uint8_t *at, unsigned n, struct rw_ran
 
 static void decode_slot(const uint8_t *slot, struct rw_manifest *m)
 {
-    int64_t *const numbers[NUMBERS] = {&m->first,        &m->gaps_below,    &m->epochs_crc,
+    int64_t unused;
+    int64_t *const numbers[NUMBERS] = {&m->first,        &unused,           &m->old.epochs_crc,
                                        &m->agreed_epoch, &m->kafka_cleaned, &m->replay_from};
     *m = (struct rw_manifest){.is_synced_always = (slot[AT_FLAGS] & (unsigned)SYNCED_ALWAYS) != 0,
                               .must_be_copied = (slot[AT_FLAGS] & (unsigned)MUST_BE_COPIED) != 0,
@@ -91,11 +88,12 @@ static void decode_slot(const uint8_t *slot, struct rw_manifest *m)
         *numbers[i] = (int64_t)rw_load_be64(slot + AT_NUMBERS + 8 * i);
     m->dropped_below =
         INT64_MAX - (int64_t)(rw_load_be64(slot + AT_DROPPED_BELOW) & (uint64_t)INT64_MAX);
-    m->sealed_below = (int64_t)rw_load_be64(slot + AT_SEALED_BELOW);
+    m->indexed_from =
+        INT64_MAX - (int64_t)(rw_load_be64(slot + AT_INDEXED_FROM) & (uint64_t)INT64_MAX);
+    m->old.sealed_below = (int64_t)rw_load_be64(slot + AT_SEALED_BELOW);
     m->deleted_below = (int64_t)rw_load_be64(slot + AT_DELETED_BELOW);
     m->emptied_at = (int64_t)rw_load_be64(slot + AT_EMPTIED_AT);
     m->emptied_epoch = (int64_t)rw_load_be64(slot + AT_EMPTIED_EPOCH);
-    m->outdated_epochs_crc = (int64_t)rw_load_be64(slot + AT_OUTDATED_EPOCHS_CRC);
     m->offloaded.below = (int64_t)rw_load_be64(slot + AT_OFFLOADED_BELOW);
     m->offloaded.stamp = (int64_t)rw_load_be64(slot + AT_OFFLOADED_STAMP);
     const uint8_t *damage = decode_ranges(slot + AT_RANGES, slot[AT_COUNTS], &m->gaps);
@@ -126,7 +124,7 @@ int rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_ma
         return 0;
     decode_slot(newest, ret_manifest);
     if (intact == 1)
-        ret_manifest->gaps_below = ret_manifest->dropped_below = INT64_MAX;
+        ret_manifest->dropped_below = INT64_MAX;
     *ret_sequence = rw_load_be64(newest + AT_SEQUENCE);
     return intact;
 }

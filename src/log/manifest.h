@@ -1,7 +1,6 @@
 /*
- * What Kafka's files have no field for: which segments a log must have, which of its offsets are
- * damaged, and what vouches for the two header fields that no CRC covers. docs/formats/partition.md
- * has the bytes. Pure.
+ * What Kafka's files have no field for: which segments a log must have, and which of its offsets
+ * are damaged. docs/formats/partition.md has the bytes. Pure.
  */
 #pragma once
 
@@ -13,6 +12,8 @@
 enum { RW_MANIFEST_SLOT_BYTES = 4096, RW_MANIFEST_BYTES = 2 * RW_MANIFEST_SLOT_BYTES };
 
 #define RW_NO_EPOCHS_CRC (-1)
+/* For indexed_from: no segment must have a batch index, but those that exist are current. */
+#define RW_NONE_INDEXED (INT64_MAX - 1)
 
 /* The segments below an offset were left to objects in a bucket. All zero: none is known. */
 struct rw_offloaded {
@@ -24,22 +25,17 @@ struct rw_manifest {
     /* From here on no segment is missing, and each ends where the next begins, but for `gaps`.
      * INT64_MAX: nothing is known. */
     int64_t first;
-    /* The segments that begin below it were synced to their ends, and the one that begins here has
-     * its name on the disk. So no crash has torn them. INT64_MAX: nothing is known. */
-    int64_t sealed_below;
+    /* The segments from here on must have complete batch indexes. INT64_MAX: an earlier release has
+     * written the manifest, so any that exist are outdated. */
+    int64_t indexed_from;
     int64_t deleted_below; /* by retention or an order, and not left to a bucket */
     struct rw_offloaded offloaded;
     /* Where deletion or truncation last emptied the log (0: never), and the epoch of the record
      * before that (-1: unknown). */
     int64_t emptied_at, emptied_epoch;
     struct rw_ranges gaps, damage;
-    int64_t gaps_below; /* no batch that reaches this offset follows a gap */
     /* See rw_log_dropped_below(). INT64_MAX: nothing is known. */
     int64_t dropped_below;
-    /* Of leader-epoch-checkpoint, which then has the epoch of every batch that was synced. */
-    int64_t epochs_crc;
-    /* Of that file if it may lack the latest epochs, as on a full disk. 0: unknown. */
-    int64_t outdated_epochs_crc;
     int64_t agreed_epoch;  /* see rw_log_agree(); -1: none */
     int64_t kafka_cleaned; /* up to where Apache Kafka had compacted the log; -1: never */
     /* What is known of producers from here on was read past damage. INT64_MAX: nothing was. */
@@ -47,6 +43,11 @@ struct rw_manifest {
     bool is_synced_always; /* so all below its high watermark is synced, or in the journal */
     bool must_be_copied;   /* see damage.h */
     bool was_short;        /* see damage.h */
+    /* Only earlier releases write these, and adoption heeds them. */
+    struct {
+        int64_t sealed_below; /* the segments before it were synced; INT64_MAX: unknown */
+        int64_t epochs_crc;   /* of leader-epoch-checkpoint */
+    } old;
 };
 
 /* One that promises nothing. */

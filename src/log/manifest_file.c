@@ -39,7 +39,6 @@ int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence)
         rc ? 0 : rw_manifest_decode(bytes.p, bytes.n, &log->manifest, &file->sequence);
     if (rc != RW_E_NOT_FOUND)
         evidence->manifest_state = slots > 0 ? RW_FILE_READABLE : RW_FILE_CORRUPT;
-    evidence->has_bad_slot = slots == 1;
     file->exists = slots > 0 && bytes.n >= RW_MANIFEST_BYTES;
     file->is_dirty |= !file->exists;
     rw_buf_deinit(&bytes);
@@ -140,13 +139,13 @@ int rw_log_store_agreement(struct rw_log *log)
 
 /* ---- the epoch of the last deleted record ---- */
 
-/* No sync is added: the shorter epoch checkpoint changes the manifest anyway. */
 void rw_log_trim_epochs(struct rw_log *log)
 {
     struct rw_manifest *m = &log->manifest;
     const int64_t start = atomic_load(&log->start);
     if (start == atomic_load(&log->end) && log->epochs.n > 0 && log->epochs.at[0].start < start &&
-        m->epochs_crc != RW_NO_EPOCHS_CRC && !m->must_be_copied) {
+        !m->must_be_copied) {
+        log->manifest_file.is_dirty |= m->emptied_at != start;
         m->emptied_at = start;
         m->emptied_epoch = rw_epochs_at(&log->epochs, start - 1);
     }

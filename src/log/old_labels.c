@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "base/crc32c.h"
 #include "base/order.h"
 #include "log/checkpoint.h"
 
@@ -67,8 +68,8 @@ static void take_labels(struct rw_manifest *m, const struct found *f)
                           v[LISTED_FROM] < 0 ? INT64_MAX : v[LISTED_FROM]);
         m->gaps = f->gaps;
     }
-    m->gaps_below = INT64_MAX; /* its label does not cover the gaps of compaction */
-    m->epochs_crc = v[EPOCHS_CRC] < 0 ? m->epochs_crc : v[EPOCHS_CRC];
+    m->indexed_from = m->old.sealed_below = INT64_MAX;
+    m->old.epochs_crc = v[EPOCHS_CRC] < 0 ? m->old.epochs_crc : v[EPOCHS_CRC];
     m->agreed_epoch = rw_max(m->agreed_epoch, v[AGREED]);
     m->must_be_copied |= v[HOLE] >= 0;
 }
@@ -108,4 +109,21 @@ int rw_log_convert_old_labels(struct rw_log *log)
     if (!rc)
         rc = remove_labels(&f, EPOCHS_CRC);
     return rc ? rc : remove_labels(&f, LABELS);
+}
+
+/* ---- the sync point of embedded logs up to 0.6.0 ---- */
+
+int rw_log_read_old_sync_point(const struct rw_log *log, int64_t *synced)
+{
+    enum { AT_CRC = 28, POINT_BYTES = 32 };
+    struct rw_path path;
+    struct rw_buf point = {0};
+    int rc = rw_path_join(&path, log->dir, RW_OLD_SYNC_POINT_NAME, NULL);
+    if (!rc)
+        rc = rw_file_load(log->env, path.s, &point);
+    if (!rc && point.n == POINT_BYTES &&
+        rw_load_be32(point.p + AT_CRC) == rw_crc32c(0, point.p, AT_CRC))
+        *synced = rw_max(*synced, (int64_t)rw_load_be64(point.p));
+    rw_buf_deinit(&point);
+    return rc == RW_E_NOT_FOUND || (rc == RW_E_PERM && log->read_only) ? RW_OK : rc;
 }

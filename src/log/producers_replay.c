@@ -1,7 +1,6 @@
 /*
  * Producer state at open and after a truncation: the newest snapshot that is intact, then the
- * headers of all batches after it. Aborted transactions and, where asked, leader epochs are noted
- * on the way.
+ * headers of all batches after it. Aborted transactions are noted on the way.
  */
 #include "log/state.h"
 
@@ -91,10 +90,8 @@ static int load_snapshot(struct rw_log *log, int64_t *ret_from)
     return rc;
 }
 
-/* Where a replay begins, for each of the two things that are read from the batches. INT64_MAX:
- * not. */
 struct replay {
-    int64_t producers_from, epochs_from;
+    int64_t producers_from;
     int64_t now_ms;
     int64_t markers_from;        /* all markers below it are accounted for */
     struct rw_txn_index indexed; /* the entries that the replay replaces */
@@ -123,12 +120,6 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, struct replay 
     int rc = account_for_markers(log, b, r, is_corrupt);
     if (rc)
         return rc;
-    if (rw_batch_last_offset(b) >= r->epochs_from) {
-        rc = rw_epochs_reserve(&log->epochs, 1);
-        if (rc)
-            return rc;
-        rw_epochs_assign(&log->epochs, b->leader_epoch, b->base_offset);
-    }
     if (b->producer_id < 0 || rw_batch_last_offset(b) < r->producers_from)
         return RW_OK;
     rc = rw_producers_reserve(&log->producers, b->producer_id);
@@ -229,15 +220,14 @@ static int replay_from(struct rw_log *log, int64_t from, struct replay *r)
 /* Reads the whole log: a transaction may have begun many segments before its marker. */
 static int rebuild_txn_indexes(struct rw_log *log)
 {
-    struct replay r = {.producers_from = log->segments[0]->base, .epochs_from = INT64_MAX};
+    struct replay r = {.producers_from = log->segments[0]->base};
     rw_diag(log->env->diag, RW_WARN, "log", "rebuilding the transaction indexes",
             rw_kv_str("dir", log->dir));
     rw_producers_clear(&log->producers);
     return replay_from(log, r.producers_from, &r);
 }
 
-int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
-                          const struct rw_resume_point *point)
+int rw_log_load_producers(struct rw_log *log, const struct rw_resume_point *point)
 {
     int64_t from;
     rw_producers_clear(&log->producers);
@@ -265,11 +255,8 @@ int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
     }
     /* "now": when a producer was last heard of is not in the log; this never forgets one too
      * early. */
-    struct replay r = {
-        .producers_from = from, .epochs_from = epochs_from, .now_ms = rw_wall_ms(log->env->clock)};
+    struct replay r = {.producers_from = from, .now_ms = rw_wall_ms(log->env->clock)};
     if (!rc && from > base && from == log->snapshot_at)
         rc = rw_log_recall_batches(log, from, r.now_ms);
-    if (epochs_from < from)
-        from = epochs_from > base ? epochs_from : base;
     return rc ? rc : replay_from(log, from, &r);
 }

@@ -41,12 +41,12 @@ static int hint(struct rw_log *log, struct rw_segment *s, struct rw_index_field 
     return rc;
 }
 
-void rw_log_scan(const struct rw_log *log, const struct rw_segment *s, uint64_t at, uint64_t size,
+void rw_log_scan(struct rw_log *log, struct rw_segment *s, uint64_t at, uint64_t size,
                  int64_t below, void *room, size_t chunk, struct rw_scan *ret_scan)
 {
     rw_scan_init(ret_scan, s->file, at, size, room, chunk);
-    rw_scan_expect(ret_scan, s->base, below,
-                   atomic_load(&log->contiguous) || s->base >= atomic_load(&log->gapless_from));
+    rw_entry_cursor_init(&ret_scan->entries, log, s);
+    rw_scan_expect(ret_scan, s->base, below, atomic_load(&log->contiguous));
 }
 
 static int scan_next_whole(struct rw_scan *scan)
@@ -72,21 +72,6 @@ static int step_over(struct rw_scan *scan, int64_t offset)
     return rc == 0 || (rc == 1 && scan->batch.base_offset > offset) ? RW_E_CORRUPT : rc;
 }
 
-/* The walk stands at a batch that says it goes on to `offset` or beyond. When its last offset is
- * damaged, the next batch contradicts: 1, and the walk goes on there. 0: nothing contradicts, it
- * stays. */
-static int look_behind(struct rw_scan *scan, int64_t offset)
-{
-    const uint64_t at = scan->at;
-    const struct rw_batch batch = scan->batch;
-    int rc = scan_next_whole(scan);
-    if (rc == 1 && scan->batch.base_offset <= offset)
-        return 1;
-    scan->at = at;
-    scan->batch = batch;
-    return rc == 1 || rc == RW_E_CORRUPT ? 0 : rc;
-}
-
 /* From where an index entry points to its batch: there, or a few further (a follower's index).
  * Without it the entry is worth nothing. */
 static int step_hinted(struct rw_scan *scan, int64_t last_offset)
@@ -99,37 +84,14 @@ static int step_hinted(struct rw_scan *scan, int64_t last_offset)
                                                                         : RW_E_CORRUPT;
 }
 
-/* step_over() for a log with gaps. A corrupt last offset looks like a gap, so the batch before the
- * gap must be intact. */
-static int step_over_checked(struct rw_scan *scan, int64_t offset)
-{
-    struct rw_scan before;
-    const uint8_t *body;
-    rw_scan_init(&before, scan->file, scan->at, scan->next, NULL, LOOK);
-    const int rc = step_over(scan, offset);
-    const bool is_gap =
-        rc == 1 ? scan->batch.base_offset > offset : rc == 0 && offset < scan->below;
-    int checked = is_gap ? scan_next_whole(&before) : RW_OK;
-    if (checked == 1)
-        checked = rw_scan_check(&before, &body);
-    rw_scan_deinit(&before);
-    return checked ? checked : rc;
-}
-
 /* Walks to the first batch that ends at or after offset, from where an index entry points (`hint`),
- * or from the start (NULL). `checks_gaps`: no scrubber has vouched for the headers. */
+ * or from the start (NULL). */
 static int walk(struct rw_scan *scan, const struct rw_segment *s, int64_t offset,
-                const struct rw_offset_entry *hint, bool checks_gaps)
+                const struct rw_offset_entry *hint)
 {
     int rc = hint ? step_hinted(scan, s->base + hint->relative) : step_over(scan, offset);
-    while (rc == 1) {
-        if (rw_batch_last_offset(&scan->batch) < offset)
-            rc = checks_gaps ? step_over_checked(scan, offset) : step_over(scan, offset);
-        else if (scan->batch.base_offset >= offset)
-            break;
-        else if ((rc = look_behind(scan, offset)) == 0)
-            return 1;
-    }
+    while (rc == 1 && rw_batch_last_offset(&scan->batch) < offset)
+        rc = step_over(scan, offset);
     /* Without gaps it must be in there: the last offset of the batch before was damaged. */
     const int64_t due = offset > s->base ? offset : s->base; /* a gap may lie before the segment */
     return rc == 1 && scan->contiguous && scan->batch.base_offset > due ? RW_E_CORRUPT : rc;
@@ -144,7 +106,7 @@ static int walk_from(struct rw_log *log, struct rw_segment *s, uint64_t size, in
     struct rw_scan scan;
     rw_log_scan(log, s, hint ? (uint64_t)hint->position : 0, size, below, room, sizeof(room),
                 &scan);
-    int rc = walk(&scan, s, offset, hint, log->is_standalone && !scan.contiguous);
+    int rc = walk(&scan, s, offset, hint);
     ret_locate->at = rc == 1 ? scan.at : size;
     ret_locate->batch = scan.batch;
     rw_scan_deinit(&scan);
@@ -190,12 +152,13 @@ struct range_end {
 };
 
 /* Whole batches from `at` on, up to limit, that end below `below`. */
-static int stretch(const struct rw_segment *s, const struct rw_locate *first, uint64_t at,
-                   uint64_t limit, uint64_t size, int64_t below, struct range_end *ret_end)
+static int stretch(struct rw_log *log, struct rw_segment *s, const struct rw_locate *first,
+                   uint64_t at, uint64_t limit, uint64_t size, int64_t below,
+                   struct range_end *ret_end)
 {
     uint8_t room[LOOK];
     struct rw_scan scan;
-    rw_scan_init(&scan, s->file, at, size, room, sizeof(room));
+    rw_log_scan(log, s, at, size, INT64_MAX, room, sizeof(room), &scan);
     scan.batch_bytes = rw_batch_size(&first->batch); /* the others are probably like it */
     int rc;
     while ((rc = rw_scan_next(&scan)) == 1 && scan.next <= limit &&
@@ -236,10 +199,10 @@ static int extend(struct rw_log *log, struct rw_segment *s, const struct rw_loca
     }
     if (by_below < at)
         at = by_below;
-    int rc = stretch(s, first, at, limit, size, below, ret_end);
+    int rc = stretch(log, s, first, at, limit, size, below, ret_end);
     /* Where an entry points lies a batch below `below`, or it is wrong. */
     if (!rc && at > from && ret_end->at == at && !ret_end->more)
-        rc = stretch(s, first, from, limit, size, below, ret_end);
+        rc = stretch(log, s, first, from, limit, size, below, ret_end);
     return rc;
 }
 
@@ -248,7 +211,9 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
                     bool checks, struct rw_log_range *ret_range)
 {
     struct rw_locate found;
-    int rc = rw_log_locate(log, s, size, next, offset, &found);
+    int rc = checks ? rw_log_adopt(log, s, true) : RW_OK;
+    if (!rc)
+        rc = rw_log_locate(log, s, size, next, offset, &found);
     if (rc || found.at == size)
         return rc;
     size_t first = rw_batch_size(&found.batch);
@@ -273,7 +238,7 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     if (!rc && there < found.at + first)
         rc = RW_E_CORRUPT;
     if (!rc && there < end.at)
-        rc = stretch(s, &found, found.at + first, there, there, below, &end);
+        rc = stretch(log, s, &found, found.at + first, there, there, below, &end);
     if (rc)
         return rc;
     ret_range->at = found.at;
@@ -282,8 +247,13 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     ret_range->empty_below = found.batch.records_count ? 0 : rw_batch_last_offset(&found.batch) + 1;
     ret_range->more = end.more;
     ret_range->next_offset = end.more ? end.next_offset : stop;
-    return checks && ret_range->n >= first ? rw_log_check_range(log, s, size, next, ret_range)
-                                           : RW_OK;
+    if (ret_range->n < first || checks)
+        return ret_range->n < first ? RW_OK : rw_log_check_range(log, s, size, next, ret_range);
+    /* Without gaps, a reader can tell a corrupt offset itself. The metadata log needs its epochs.
+     */
+    return log->contiguous && !rw_log_is_metadata(log)
+               ? RW_OK
+               : rw_log_check_headers(log, s, size, next, ret_range);
 }
 
 struct rw_segment *rw_log_hold(struct rw_log *log, int64_t offset, const struct rw_segment *after,
@@ -337,10 +307,7 @@ static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t 
         if (bounded || last)
             break;
         range.more |= range.n > 0 && below > next;
-        /* Compaction leaves gaps, but not in a log that has the mark. */
-        if (!rc && !range.n && offset < next &&
-            (atomic_load(&log->contiguous) ||
-             rw_log_has_damage_in(log, (struct rw_range){next - 1, next})))
+        if (!rc && !range.n && rw_log_lacks(log, s, (struct rw_range){offset, next}))
             rc = RW_E_CORRUPT;
     }
     if (!rc && range.n)
@@ -404,6 +371,20 @@ static bool warm_hint(struct rw_log *log, struct rw_segment *s, uint64_t size, i
     return found >= 0 && !(found && !*ret_at) && *ret_at < size;
 }
 
+/* The entries lie about as far into their file as the batches do into the segment. */
+static bool are_entries_warm(struct rw_log *log, struct rw_segment *s, uint64_t size, uint64_t from,
+                             uint64_t to)
+{
+    rw_log_lock(log);
+    struct rw_file *file = s->batches.file;
+    const bool is_adopted = s->batches.is_complete || !log->is_served;
+    const uint64_t bytes = (uint64_t)s->batches.n * RW_ENTRY_BYTES - s->batches.waiting.n;
+    rw_log_unlock(log);
+    const uint64_t first = bytes * from / (size + 1), below = bytes * to / (size + 1);
+    return is_adopted &&
+           (!file || first == below || file->ops->is_cached(file, first, below - first));
+}
+
 bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes)
 {
     uint64_t size, at = 0, n = (uint64_t)max_bytes + LOOK;
@@ -418,7 +399,8 @@ bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes)
     const uint64_t end = is_located && n < size - at ? at + n : size;
     bool warm = is_located && s->file->ops->is_cached(s->file, at, end - at);
     if (warm)
-        warm = rw_log_unchecked_bytes(log, s, at, end) <= CHECKED_AT_ONCE;
+        warm = rw_log_unchecked_bytes(log, s, at, end) <= CHECKED_AT_ONCE &&
+               are_entries_warm(log, s, size, at, end);
     else
         rw_log_forget_checked(log, s, is_located ? at : 0, end);
     rw_segment_unref(s);
@@ -428,8 +410,7 @@ bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes)
 /* Finds offset in bytes of a segment: from its start, or (hint) from where the index pointed. False
  * when anything is odd: the long way decides. */
 static bool find_in(const uint8_t *p, size_t n, const struct rw_segment *s,
-                    const struct rw_offset_entry *hint, int64_t offset, bool contiguous,
-                    size_t *ret_at)
+                    const struct rw_offset_entry *hint, int64_t offset, size_t *ret_at)
 {
     struct rw_batch b;
     int64_t min = s->base;
@@ -437,7 +418,7 @@ static bool find_in(const uint8_t *p, size_t n, const struct rw_segment *s,
         if (rw_batch_decode(p + at, n - at, &b) || b.base_offset < min || b.base_offset > offset)
             return false;
         if (at == 0 && hint ? rw_batch_last_offset(&b) != s->base + hint->relative
-                            : contiguous && b.base_offset != min)
+                            : b.base_offset != min)
             return false;
         if (rw_batch_last_offset(&b) >= offset) {
             *ret_at = at;
@@ -457,7 +438,9 @@ int rw_log_peek(struct rw_log *log, int64_t offset, uint8_t *room, size_t room_n
     uint64_t size;
     int64_t next;
     bool last;
-    struct rw_segment *s = rw_log_hold(log, offset, NULL, &size, &next, &last);
+    /* Among gaps, only the batch index can confirm an offset. */
+    struct rw_segment *s =
+        log->contiguous ? rw_log_hold(log, offset, NULL, &size, &next, &last) : NULL;
     if (!s)
         return RW_OK;
     struct rw_offset_entry e;
@@ -468,8 +451,7 @@ int rw_log_peek(struct rw_log *log, int64_t offset, uint8_t *room, size_t room_n
     if (from < size && offset < next) {
         size_t n = 0, at = 0;
         rc = rw_file_read_at(s->file, from, room, room_n < size - from ? room_n : size - from, &n);
-        if (rc == RW_OK &&
-            find_in(room, n, s, hinted ? &e : NULL, offset, atomic_load(&log->contiguous), &at)) {
+        if (rc == RW_OK && find_in(room, n, s, hinted ? &e : NULL, offset, &at)) {
             *ret_at = at;
             *ret_n = n;
         }

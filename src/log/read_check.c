@@ -33,8 +33,7 @@ void rw_log_forget_checked(struct rw_log *log, struct rw_segment *s, uint64_t fr
 }
 
 /* Ends the stretch behind its last intact batch. */
-static int check_batches(struct rw_log *log, struct rw_segment *s, struct rw_scan *scan,
-                         struct rw_stretch *stretch)
+static int check_batches(struct rw_scan *scan, bool has_crcs, struct rw_stretch *stretch)
 {
     const uint64_t end = stretch->to;
     const uint8_t *bytes;
@@ -43,15 +42,34 @@ static int check_batches(struct rw_log *log, struct rw_segment *s, struct rw_sca
         rc = rw_scan_next(scan);
         if (rc != 1)
             return rc ? rc : RW_E_SHORT;
-        rc = rw_scan_check(scan, &bytes);
-        if (!rc)
-            rc = rw_log_correct_epoch(log, s, scan);
+        rc = has_crcs ? rw_scan_check(scan, &bytes) : RW_OK;
         if (!rc) {
             stretch->to = scan->next;
             stretch->next_offset = scan->offset;
         }
     }
     return rc;
+}
+
+/* The damage is reported when it is asked for. */
+static int end_before_damage(struct rw_log_range *range, const struct rw_stretch *intact, int rc)
+{
+    if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
+        return rc;
+    range->n = (size_t)(intact->to - range->at);
+    range->more = true;
+    return range->n ? RW_OK : RW_E_CORRUPT;
+}
+
+int rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t below,
+                         struct rw_log_range *range)
+{
+    struct rw_scan scan;
+    struct rw_stretch stretch = {.from = range->at, .to = range->at + range->n};
+    rw_log_scan(log, s, stretch.from, size, below, NULL, HEADERS_BYTES, &scan);
+    const int rc = check_batches(&scan, false, &stretch);
+    rw_scan_deinit(&scan);
+    return end_before_damage(range, &stretch, rc);
 }
 
 int rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t below,
@@ -66,7 +84,7 @@ int rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size, 
                 bytes < CHUNK_BYTES ? (size_t)bytes + HEADERS_BYTES : CHUNK_BYTES, &scan);
     if (stretch.next_offset >= 0)
         rw_scan_continue(&scan, stretch.next_offset);
-    const int rc = check_batches(log, s, &scan, &stretch);
+    const int rc = check_batches(&scan, true, &stretch);
     rw_scan_deinit(&scan);
     /* From its end: a slow check would expire before it is done, and all who wait would repeat it.
      */
@@ -75,9 +93,5 @@ int rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size, 
     if (stretch.from < stretch.to)
         rw_checked_add(&s->checked, stretch);
     rw_log_unlock(log);
-    if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
-        return rc;
-    range->n = (size_t)(stretch.to - range->at); /* the damage is reported when it is asked for */
-    range->more = true;
-    return range->n ? RW_OK : RW_E_CORRUPT;
+    return end_before_damage(range, &stretch, rc);
 }

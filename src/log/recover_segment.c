@@ -1,97 +1,92 @@
 /*
- * Walks over one segment of a log that is being opened, and tells damage from a torn end.
+ * Finds where one segment of a log that is being opened ends. How much of it is walked (walk.h):
  *
- *   found                                  below the synced mark      at or above it
- *   intact batch                           keep                       keep
- *   wrong CRC                              damage                     cut here, but see torn.c
- *   epoch that the cache denies            corrected when read        the same
- *   bad header, short batch or zeros       damage, find next batch    cut here
- *   gap that the manifest denies           the same                   cut here
- *   the same, up to the end of the log     damage, go on at the mark  cut here
- *   bad tail, next segment follows on      keep                       cut the tail only
- *   gap before the next segment            see missing.c              contiguous log: cut here
- *   message format before v2               leave alone                refuse to open
- *   index missing or invalid               rebuild                    always rebuilt
- *
- * A standalone log also keeps bad bytes above the mark, if an intact batch follows them and they
- * cannot be a torn write.
+ *   the segment                                        what is read
+ *   reaches the recovery point, after a crash          all from the resume point on
+ *   has a missing or invalid offset or time index      all
+ *   is sealed, and ends as its closing entry says      the last header
+ *   is sealed, and its batch index says otherwise      all
+ *   is sealed, and still to be adopted                 its end; all if that is corrupt
+ *   is the last one                                    its end; all if that is corrupt
  *
  * A replica's log is cut where its unreadable end begins, also below the synced mark: were it to
- * go on behind a gap, it would claim records that only the other replicas have. recover.c makes an
- * exception if the journal continues after the gap. A replica that is cut above the mark reports a
- * loss, unless a crash explains the batch there.
+ * go on behind that, it would claim records that only the other replicas have. It keeps that end
+ * if the journal continues after it, because the journal may be the last intact copy.
  */
 #include "log/recover_segment.h"
 
 #include "base/order.h"
-#include "log/damage.h"
-#include "log/evidence.h"
+#include "log/checkpoint.h"
+#include "log/cut_file.h"
 #include "log/reader_index.h"
+#include "log/substitute.h"
+#include "log/walk.h"
 
-#define CHUNK    (1u << 20)
 #define PAGE_MAX (2u << 20)
 
 struct pass {
     struct rw_log *log;
     struct rw_segment *s;
-    struct rw_scan scan;
-    int64_t next;  /* behind the last good batch */
-    int64_t below; /* where the next segment starts */
-    int64_t trust; /* the recovery point */
-    int64_t mark;  /* below this offset damage is kept, at or above it cut off */
-    bool check;    /* verify CRCs */
-    bool note;     /* rebuild indexes */
-    bool rewrite;  /* at and above `trust`, what is read may not be on the disk: write it again */
-    bool is_clean; /* the log was closed, so no write was left unfinished */
-    uint64_t good; /* end of the last good batch */
-    uint64_t bad;  /* batches or stretches that are damaged and kept */
-    struct rw_range damage; /* since the last intact batch; empty: there is none */
-    bool is_next_sure;      /* the damaged batch before has a record for each of its offsets */
-    bool lost;              /* the rest of the file can not be read, and is kept */
-    bool is_epoch_denied;   /* of the batch at `good` */
+    const struct rw_segment_task *task;
+    uint64_t file_size;
+    uint64_t notes_from; /* batches from here on enter the offset and time indexes */
+    bool is_trusted;     /* no crash can have torn it */
+    bool rewrites;       /* what is read above the recovery point may not be on the disk */
+    struct rw_walk walk;
 };
 
-static void begin_damage(struct pass *p, const char *what, uint64_t at)
+static bool is_sealed(const struct pass *p)
 {
-    rw_diag(p->log->env->diag, RW_ERROR, "log", what, rw_kv_str("dir", p->log->dir),
-            rw_kv_int("segment", p->s->base), rw_kv_uint("position", at),
-            rw_kv_int("offset", p->next));
-    p->bad++;
-    p->is_next_sure = false;
-    p->s->times_trusted = true; /* retention reads its timestamps again before it believes them */
-    if (p->damage.from == p->damage.below)
-        p->damage = (struct rw_range){p->next, p->next + 1};
+    return p->task->next_base < INT64_MAX;
 }
 
-static void end_damage(struct pass *p, int64_t below)
-{
-    if (p->damage.from < p->damage.below)
-        rw_log_note_damage(p->log, (struct rw_range){p->damage.from, below});
-    p->damage = (struct rw_range){0};
-}
+/* ---- walking ---- */
 
-static void accept_batch(struct pass *p)
+static int accept_batch(struct pass *p)
 {
-    const struct rw_batch *b = &p->scan.batch;
-    if (p->note) {
+    struct rw_scan *scan = &p->walk.scan;
+    const struct rw_batch *b = &scan->batch;
+    if (scan->at >= p->notes_from) {
         if (rw_segment_tails_full(p->s))
             rw_log_spill(p->log, p->s, false);
-        rw_segment_note(p->s, b, p->scan.at, p->log->config.index_interval_bytes);
+        rw_segment_note(p->s, b, scan->at, p->log->config.index_interval_bytes);
     }
     if (rw_batch_is_control(b))
-        rw_log_check_abort_is_indexed(p->log, p->s, &p->scan);
-    if (p->s->first_timestamp < 0 && p->scan.at == 0)
+        rw_log_check_abort_is_indexed(p->log, p->s, scan);
+    if (p->s->first_timestamp < 0 && scan->at == 0)
         p->s->first_timestamp = b->max_timestamp;
     if (b->max_timestamp > p->s->max_timestamp) {
         p->s->max_timestamp = b->max_timestamp;
         p->s->max_timestamp_offset = rw_batch_last_offset(b);
     }
     if (p->log->read_only)
-        rw_reader_index_add(p->log, p->s, &p->scan, p->s->max_timestamp,
-                            p->s->max_timestamp_offset);
-    p->next = rw_batch_last_offset(b) + 1;
-    p->good = p->scan.next;
-    rw_log_remember_last(p->log, p->scan.at, b->crc);
+        rw_reader_index_add(p->log, p->s, scan, p->s->max_timestamp, p->s->max_timestamp_offset);
+    rw_log_remember_last(p->log, scan->at, b->crc);
+    return p->rewrites && rw_batch_last_offset(b) >= p->task->args->recovery_point
+               ? rw_file_write_at(p->s->file, scan->at, p->walk.bytes, rw_batch_size(b))
+               : RW_OK;
+}
+
+static int walk_from(struct pass *p, enum rw_walk_mode mode, uint64_t at)
+{
+    p->walk = (struct rw_walk){.log = p->log,
+                               .segment = p->s,
+                               .mode = mode,
+                               .size = p->file_size,
+                               .below = p->task->next_base,
+                               .mark = p->is_trusted && is_sealed(p) ? INT64_MAX : p->task->mark};
+    int rc = rw_walk_begin(&p->walk, at);
+    while (!rc && (rc = rw_walk_next(&p->walk)) == 1)
+        rc = accept_batch(p);
+    rw_walk_deinit(&p->walk);
+    /* Retention reads the timestamps again before it believes them. */
+    p->s->times_trusted |= p->walk.has_damage;
+    return rc;
+}
+
+static bool is_irregular(const struct pass *p)
+{
+    return p->walk.has_damage || p->walk.kept.at != p->walk.scan.limit;
 }
 
 /*
@@ -100,231 +95,52 @@ static void accept_batch(struct pass *p)
  * succeeds. So the cache is written, where it still can be, and given up; the scan reads what the
  * disk has. A file system that does not give it up (tmpfs) gets the bytes once more.
  */
-static int drop_cached_pages(struct pass *p, uint64_t from)
+static int drop_cached_pages(struct rw_file *f, uint64_t from, uint64_t size, bool *ret_is_cached)
 {
-    struct rw_file *f = p->s->file;
-    int rc = f->ops->sync_data(f);
-    if (rc || from == p->s->size)
+    const int rc = f->ops->sync_data(f);
+    if (rc || from >= size)
         return rc;
-    f->ops->advise(f, from - from % PAGE_MAX, 0,
-                   false); /* parts of a large page are not given up */
-    p->rewrite = f->ops->is_cached(f, from, p->s->size - from);
+    f->ops->advise(f, from - from % PAGE_MAX, 0, false); /* a part of a large page would stay */
+    *ret_is_cached = f->ops->is_cached(f, from, size - from);
     return RW_OK;
 }
 
-/* A follower's high watermark may be ahead of its syncs. */
-static int64_t epochs_known_below(const struct pass *p)
+static int drop_cached_entries(struct pass *p)
 {
-    return p->log->is_replica ? p->trust : p->mark;
-}
-
-/* The cache is written before a batch is synced. One that it denies was never acknowledged, or is
- * in the broker's journal too; unless the cache knows a later batch, and this one has a wrong bit.
- */
-static bool has_denied_epoch(const struct pass *p)
-{
-    const int64_t offset = p->damage.from < p->damage.below ? p->scan.batch.base_offset : p->next;
-    return p->note && offset >= epochs_known_below(p) && rw_log_is_synced_always(p->log) &&
-           !rw_log_epoch_is_true(p->log, &p->scan.batch);
-}
-
-/* 1: the batch stays; 0: the log ends before it; or an error. Up to the mark, a replica keeps even
- * offsets whose epochs are unknown, because the batches after them may be the last intact copy. The
- * metadata log, which has no resume point, cannot be copied again like a partition. */
-static int judge_denied_epoch(struct pass *p)
-{
-    const int64_t kept_below = p->log->resumes ? p->mark : epochs_known_below(p);
-    const bool must_stay = p->log->is_replica && rw_batch_last_offset(&p->scan.batch) < kept_below;
-    if (must_stay && p->log->is_suspect)
-        return 1;
-    int rc = rw_log_find_later_epoch(p->log, &p->scan);
-    if (rc || p->next >= kept_below)
+    struct rw_file *f = p->s->batches.file;
+    uint64_t size = 0, at = 0;
+    bool is_cached = false;
+    int rc = f ? f->ops->size(f, &size) : RW_OK;
+    if (rc || size == 0 || (rc = drop_cached_pages(f, 0, size, &is_cached)) != RW_OK)
         return rc;
-    if (kept_below > epochs_known_below(p))
-        rc = rw_log_mark_suspect(p->log, p->next, "nothing confirms the leader epoch of a batch");
-    if (rc || must_stay)
-        return rc ? rc : 1;
-    /* The corruption before it stays, and the journal continues from there. */
-    p->next = kept_below;
-    p->good = p->scan.at;
-    return 0;
+    p->s->batches.has_unsynced_break |= is_cached;
+    if (is_cached)
+        return rw_copy_bytes(f, 0, size, f, &at);
+    return p->s->batches.waiting.n ? RW_OK : rw_batch_index_load(p->log, p->s);
 }
 
-/* RW_E_CORRUPT: the batch follows a gap, and nothing confirms its offset. */
-static int check_gap(const struct pass *p)
+static int walk_after_crash(struct pass *p, const struct rw_resume_point *point)
 {
-    const struct rw_batch *b = &p->scan.batch;
-    const int64_t last = rw_batch_last_offset(b), gaps_below = p->log->manifest.gaps_below;
-    if (!p->note || p->below < INT64_MAX || b->base_offset == p->next || last < p->trust)
-        return RW_OK;
-    if (p->damage.from == p->damage.below)
-        return last < gaps_below ? RW_OK : RW_E_CORRUPT;
-    /* Damage explains a gap, but not its size. */
-    const bool is_known = last < p->mark || (last < gaps_below && gaps_below < INT64_MAX) ||
-                          (b->base_offset <= p->mark && !p->is_next_sure);
-    const int is_confirmed = is_known || p->log->contiguous ? 1 : rw_scan_is_continued(&p->scan);
-    return is_confirmed < 0 ? is_confirmed : is_confirmed ? RW_OK : RW_E_CORRUPT;
+    p->is_trusted = false;
+    p->notes_from = rw_resume_indexes(p->log, p->s, point);
+    p->log->dir_changes++; /* else an old index could come back in place of the new one */
+    p->s->synced = 0;
+    int rc = drop_cached_entries(p);
+    /* With nothing to read in the last segment, the sync in recover.c is enough. */
+    if (!rc && (p->notes_from < p->file_size || is_sealed(p)))
+        rc = drop_cached_pages(p->s->file, p->notes_from, p->file_size, &p->rewrites);
+    return rc ? rc : walk_from(p, RW_WALK_RECOVER, p->notes_from);
 }
 
-/* For a batch with a wrong CRC. Returns RW_E_CORRUPT unless a read fails. */
-static int judge_bad_batch(const struct pass *p, bool *ret_is_kept)
+static int rebuild_indexes(struct pass *p)
 {
-    int may_be_torn = !p->is_clean;
-    if (may_be_torn && rw_log_is_synced_always(p->log))
-        may_be_torn = rw_scan_may_be_torn(&p->scan);
-    if (may_be_torn < 0)
-        return may_be_torn;
-    struct rw_batch_evidence e = {.synced = p->mark,
-                                  .may_be_unsynced = !p->log->is_served || may_be_torn};
-    const int rc = rw_scan_gather_evidence(&p->scan, &e);
-    if (rc)
-        return rc;
-    *ret_is_kept = rw_verdict_keeps_batch(&e);
-    return RW_E_CORRUPT;
-}
-
-static int check_one(struct pass *p)
-{
-    const uint8_t *body = NULL;
-    int rc = rw_scan_next(&p->scan);
-    if (rc != 1)
-        return rc == RW_E_SHORT ? RW_E_CORRUPT : rc;
-    const struct rw_batch *b = &p->scan.batch;
-    rc = p->check ? rw_scan_check(&p->scan, &body) : RW_OK;
-    bool is_damaged = false;
-    if (rc == RW_E_CORRUPT)
-        rc = judge_bad_batch(p, &is_damaged);
-    const bool is_denied = (rc == RW_OK || is_damaged) && has_denied_epoch(p);
-    const int is_kept = is_denied ? judge_denied_epoch(p) : 1;
-    p->is_epoch_denied = is_kept == 0 && !is_damaged;
-    if (is_kept != 1)
-        return is_kept;
-    if (is_damaged) {
-        begin_damage(p, "a batch is damaged (CRC); it is kept", p->scan.at);
-        p->is_next_sure = b->records_count - 1 == b->last_offset_delta;
-        return 1;
-    }
-    if (rc == RW_OK)
-        rc = check_gap(p);
-    if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
-        p->scan.next = p->scan.at;
-        return RW_E_CORRUPT;
-    }
-    if (rc == RW_OK && p->rewrite && rw_batch_last_offset(b) >= p->trust)
-        rc = rw_file_write_at(p->s->file, p->scan.at, body, rw_batch_size(b));
-    end_damage(p, b->base_offset);
-    return rc ? rc : 1;
-}
-
-/* 1: the scan stands before an intact batch. Damage does not reach above the mark where a torn
- * write would look the same: what lies there was never synced, or is in the broker's journal. */
-static int skip_damage(struct pass *p)
-{
-    const uint64_t from = p->scan.next;
-    const int rc = rw_scan_resync(&p->scan);
-    const bool reaches_above = rc == 1 && p->scan.offset > p->mark && !p->is_clean;
-    const int may_be_torn = reaches_above ? rw_scan_may_have_torn(&p->scan, from) : 0;
-    if (may_be_torn != 1)
-        return may_be_torn < 0 ? may_be_torn : rc;
-    p->below = INT64_MAX; /* the log ends in this segment */
-    return 0;
-}
-
-/* check_one(), after any corruption that lies above the mark. */
-static int check_next(struct pass *p)
-{
-    int rc = check_one(p);
-    const bool is_offset_known = p->good == 0 || p->next > p->s->base;
-    if (rc != RW_E_CORRUPT || p->next < p->mark || !is_offset_known)
-        return rc;
-    rc = rw_log_skip_corruption(p->log, &p->scan, p->good, p->next, p->mark);
-    if (rc != 1)
-        return rc ? rc : RW_E_CORRUPT;
-    begin_damage(p, "a stretch of the segment is damaged; it is kept", p->good);
-    p->mark = p->scan.offset;
-    return check_one(p);
-}
-
-bool rw_log_ends_at_mark(const struct rw_log *log, struct rw_range segment, int64_t mark)
-{
-    return !log->is_replica && log->journal_has_unsealed &&
-           segment.below > rw_max(mark, log->manifest.sealed_below);
-}
-
-/* Walks over the segment from `from`. Stops at the end, or at the place to cut (p->good). */
-static int walk_segment(struct pass *p, uint64_t from)
-{
-    int64_t below = p->s->base > INT64_MAX - INT32_MAX ? INT64_MAX : p->s->base + INT32_MAX + 1;
-    rw_log_scan(p->log, p->s, from, p->s->size, p->below < below ? p->below : below, NULL,
-                p->check ? CHUNK : 64u << 10, &p->scan);
-    if (p->next > p->s->base)
-        rw_scan_continue(&p->scan, p->next);
-    if (p->below == INT64_MAX)
-        p->scan.known_end = p->mark;
-    p->good = from;
-    int rc;
-    while ((rc = check_next(p)) != 0) {
-        if (rc == RW_E_CORRUPT && p->next < p->mark) {
-            begin_damage(p, "a stretch of the segment is damaged; it is kept", p->scan.next);
-            rc = skip_damage(p);
-            if (rc == 1)
-                continue;
-            if (rc == 0) {
-                p->lost = true;
-                break;
-            }
-        }
-        if (rc != 1)
-            break;
-        accept_batch(p);
-    }
-    rw_scan_deinit(&p->scan);
-    /* With a wrong length, the rest of a damaged batch looks like a torn one. */
-    p->lost |= rc == RW_E_CORRUPT && p->damage.from < p->damage.below;
-    if (p->lost && !p->is_clean &&
-        rw_log_ends_at_mark(p->log, (struct rw_range){p->s->base, p->below}, p->mark))
-        p->below = INT64_MAX;
-    end_damage(p, p->lost && p->below < INT64_MAX ? p->below : p->next);
-    return rc == RW_E_CORRUPT || rc == 1 ? RW_OK : rc;
-}
-
-/* A corrupt offset can make a truncated segment look complete and compacted. The only evidence is
- * then that the segment lacks a batch which its old index names. */
-static int check_against_old_index(struct rw_log *log, struct rw_segment *s, int64_t end,
-                                   struct rw_time_entry entry)
-{
-    struct rw_locate found;
-    if (!log->is_replica || log->contiguous || entry.timestamp <= 0 || entry.relative < 0 ||
-        entry.relative >= end - s->base)
-        return RW_OK;
-    const int64_t offset = s->base + entry.relative;
-    const int rc = rw_log_locate(log, s, s->size, end, offset, &found);
-    if (rw_read_has_failed(rc))
-        return rc;
-    const bool has_batch = !rc && found.at < s->size && found.batch.base_offset <= offset &&
-                           found.batch.max_timestamp == entry.timestamp;
-    return has_batch ? RW_OK : rw_log_check_last_offset(log, s);
-}
-
-int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base,
-                           int64_t mark)
-{
+    struct rw_log *log = p->log;
+    struct rw_segment *s = p->s;
     rw_diag(log->env->diag, RW_WARN, "log", "rebuilding the indexes of a segment",
             rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base));
-    const struct rw_time_entry old = rw_segment_stored_time_entry(s);
     rw_segment_new_indexes_aside(s, log->dir, &log->config);
-    struct pass p = {.log = log,
-                     .s = s,
-                     .next = s->base,
-                     .below = next_base,
-                     .trust = mark,
-                     .mark = mark,
-                     .is_clean = true,
-                     .check = true,
-                     .note = true};
-    int rc = walk_segment(&p, 0);
-    if (!rc && !p.bad && (p.next == next_base || next_base == INT64_MAX))
-        rc = check_against_old_index(log, s, p.next, old);
+    p->notes_from = 0;
+    const int rc = walk_from(p, RW_WALK_RECOVER, 0);
     rw_log_spill(log, s, false);
     rw_segment_note_end(s);
     rw_log_spill(log, s, true);
@@ -344,142 +160,221 @@ int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t nex
 
 /* Where the last entries of both indexes are known to tell everything about. The one of times may
  * be older: a writer in another process writes each when its tail is full. */
-static uint64_t known_to(struct rw_log *log, struct rw_segment *s, int64_t next_base)
+static uint64_t known_to(const struct pass *p)
 {
     uint8_t entry[RW_TIME_ENTRY_SIZE];
+    struct rw_segment *s = p->s;
     struct rw_locate at;
     if (!rw_index_last(&s->offsets, entry))
         return 0;
     uint64_t position = (uint64_t)rw_offset_entry_decode(entry).position;
-    if (!log->read_only)
+    if (!p->log->read_only)
         return position;
     if (!rw_index_last(&s->times, entry) ||
-        rw_log_locate(log, s, s->size, next_base, s->base + rw_time_entry_decode(entry).relative,
-                      &at))
+        rw_log_locate(p->log, s, s->size, p->task->next_base,
+                      s->base + rw_time_entry_decode(entry).relative, &at))
         return 0;
     return at.at < position ? at.at : position;
 }
 
-int rw_log_find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base, int64_t mark,
-                    int64_t *ret_next, bool *ret_torn)
+static int walk_end(struct pass *p)
 {
-    const bool checks_end = (log->is_served || log->is_standalone) && next_base == INT64_MAX;
-    const struct pass begin = {.log = log,
-                               .s = s,
-                               .next = s->base,
-                               .below = next_base,
-                               .mark = mark,
-                               .check = log->read_only || checks_end};
-    struct pass p = begin;
-    const uint64_t from = known_to(log, s, next_base);
-    p.mark = from ? 0 : mark; /* nothing is known of the offsets before the entry */
-    int rc = walk_segment(&p, from);
-    /* Damaged, or torn where the last entry leads: the end may lie before it. */
-    if (!rc && from && p.good != s->size && (p.good == from || p.next < rw_min(mark, next_base))) {
-        p = begin;
-        rc = walk_segment(&p, 0);
-    }
-    *ret_next = p.next;
-    *ret_torn = p.good != s->size;
-    /* With all its offsets there, the rest of a segment is rubbish, as a repair may leave it. */
-    s->keep_tail |= *ret_torn && p.next == next_base;
-    if (log->read_only || p.next == next_base)
-        s->size = p.good;
+    const bool writes = !p->log->read_only;
+    if (writes && (!is_sealed(p) || p->s->batches.is_complete))
+        return walk_from(p, RW_WALK_RECOVER, is_sealed(p) ? 0 : known_to(p));
+    const uint64_t from = known_to(p);
+    const int rc = walk_from(p, RW_WALK_LOOK, from);
+    /* The end may lie before the place that the offset index names. */
+    const bool has_read_nothing = from > 0 && p->walk.intact.at == from;
+    if (rc || !(has_read_nothing || (writes && is_irregular(p))))
+        return rc;
+    return walk_from(p, writes ? RW_WALK_RECOVER : RW_WALK_LOOK, 0);
+}
+
+/* ---- where it ends ---- */
+
+/* Old data may have gaps between its segments, unless a mark or the manifest denies that. */
+static bool is_known_gap(const struct pass *p, struct rw_range gap)
+{
+    const struct rw_log *log = p->log;
+    const struct rw_batch_index *x = &p->s->batches;
+    if (x->is_closed && x->closing.at == p->walk.kept.at)
+        return x->closing.offset >= gap.below;
+    const bool is_denied = x->is_complete || log->contiguous ||
+                           (log->manifest_file.is_kept && gap.below > log->manifest.first);
+    return !is_irregular(p) && (!is_denied || rw_ranges_contain(&log->manifest.gaps, gap));
+}
+
+/* An old segment counts as adopted once all its entries are in the file. */
+static int store_entries(struct pass *p, bool closes)
+{
+    struct rw_segment *s = p->s;
+    int rc = rw_batch_index_write(p->log, s);
+    if (rc)
+        return rc == RW_E_FULL ? RW_OK : rc;
+    rc = closes ? rw_batch_index_sync(p->log, s) : rw_batch_index_sync_breaks(p->log, s);
+    s->batches.is_complete |= !p->walk.lacks_slots;
     return rc;
 }
 
-int rw_log_is_gap_before(const struct rw_segment *s, int64_t offset, bool *ret_is_gap)
+static int end_sealed(struct pass *p)
 {
-    struct rw_scan scan;
-    const uint8_t *bytes;
-    bool skipped = false;
-    int64_t next = s->base;
-    int rc;
-    rw_scan_init(&scan, s->file, 0, s->size, NULL, CHUNK);
-    rw_scan_expect(&scan, s->base, INT64_MAX, false);
-    while ((rc = rw_scan_next_intact(&scan, &bytes, &skipped)) == 1 && scan.offset <= offset)
-        next = scan.offset;
-    *ret_is_gap = rc == 1 && scan.batch.base_offset > next;
-    rw_scan_deinit(&scan);
-    return rc == 1 ? RW_OK : rc;
+    struct rw_segment *s = p->s;
+    const struct rw_walk *w = &p->walk;
+    s->size = w->kept.at;
+    s->found_end = w->kept.offset;
+    s->keep_tail = p->file_size > s->size;
+    if (w->mode != RW_WALK_RECOVER)
+        return RW_OK;
+    int rc = rw_entry_end_at(&s->batches.last) > s->size ? rw_batch_index_cut(p->log, s, s->size)
+                                                         : RW_OK;
+    /* Nothing is missing, so this is the rest of a write that failed. */
+    if (!rc && s->keep_tail && s->is_whole && !p->is_trusted && !w->is_lost) {
+        s->keep_tail = false;
+        rc = rw_log_keep_cut(p->log, s->found_end, s->file, s->size, p->file_size);
+        if (!rc)
+            rc = s->file->ops->truncate(s->file, s->size);
+    }
+    return rc ? rc : store_entries(p, true);
 }
 
-int64_t rw_log_synced_mark(const struct rw_log *log, const struct rw_log_open_args *args)
+static int end_last(struct pass *p)
 {
-    return rw_max(rw_max(args->recovery_point, args->synced), rw_ranges_end(&log->manifest.damage));
+    struct rw_segment *s = p->s;
+    const struct rw_walk *w = &p->walk;
+    const int64_t journal_from = p->task->args->journal_from;
+    const bool journal_continues = journal_from > w->intact.offset && journal_from <= w->mark;
+    const struct rw_walk_place end =
+        p->log->read_only || (p->log->is_replica && !journal_continues) ? w->intact : w->kept;
+    s->size = end.at;
+    s->found_end = end.offset;
+    s->next_base = 0;
+    if (p->log->read_only) {
+        atomic_store(&p->log->corrupt_end, w->kept.offset > end.offset ? w->kept.offset : 0);
+        return RW_OK;
+    }
+    s->keep_tail = w->is_lost && !p->log->is_replica;
+    if (end.at < w->kept.at || (w->is_lost && !s->keep_tail))
+        rw_diag(p->log->env->diag, RW_WARN, "log", "truncating the corrupt end of a segment",
+                rw_kv_str("dir", p->log->dir), rw_kv_int("offset", end.offset));
+    const int rc = s->keep_tail || end.at >= p->file_size
+                       ? RW_OK
+                       : rw_log_keep_cut(p->log, end.offset, s->file, end.at, p->file_size);
+    return rc ? rc : store_entries(p, false);
 }
 
-/* For a segment that is about to be truncated at `good`. */
-static int note_lost_records(const struct pass *p, const struct rw_log_open_args *args)
+static int conclude(struct pass *p, bool *ret_is_last)
+{
+    const struct rw_range rest = {p->walk.kept.offset, p->task->next_base};
+    p->s->is_whole = rest.from == rest.below || p->walk.is_replaced || is_known_gap(p, rest);
+    /* The name of the next segment may have reached the disk before the end of this one. */
+    *ret_is_last =
+        !is_sealed(p) || (!p->is_trusted && !p->s->is_whole && rest.below > p->task->mark);
+    return *ret_is_last ? end_last(p) : end_sealed(p);
+}
+
+/* ---- how much to read ---- */
+
+int rw_segment_matches_index(struct rw_log *log, struct rw_segment *s)
+{
+    uint8_t header[RW_BATCH_HEADER_SIZE];
+    struct rw_entry_cursor c;
+    size_t got = 0;
+    rw_entry_cursor_init(&c, log, s);
+    int rc =
+        s->size < sizeof(header) ? RW_OK : rw_entry_cursor_move(&c, s->size - sizeof(header) + 1);
+    if (rc || c.slots_before == 0)
+        return rc ? rc : 1;
+    rc = rw_file_read_at(s->file, c.before.at, header, sizeof(header), &got);
+    return rc ? rc : got == sizeof(header) && rw_entry_equals_header(&c.before, header);
+}
+
+/* 1: it does, and nothing more needs to be read. */
+static int ends_as_closed(struct pass *p)
+{
+    struct rw_segment *s = p->s;
+    const struct rw_batch_index *x = &s->batches;
+    const int64_t end = rw_entry_end_offset(&x->last);
+    if (!is_sealed(p) || !x->is_closed || x->closing.at != rw_entry_end_at(&x->last) ||
+        x->closing.at != p->file_size || end > p->task->next_base)
+        return 0;
+    const int rc = rw_segment_matches_index(p->log, s);
+    s->found_end = end;
+    s->is_whole = x->closing.offset >= p->task->next_base;
+    return rc;
+}
+
+/* 1: the segment need not be walked. */
+static int load_trusted(struct pass *p)
 {
     struct rw_log *log = p->log;
-    if (!log->is_replica || !log->resumes || p->next < p->mark || p->next >= p->below)
-        return RW_OK;
-    const int may_be_torn = rw_segment_may_be_torn_at(p->s->file, p->s->size, p->good);
-    if (may_be_torn < 0)
-        return may_be_torn;
-    const struct rw_truncation_evidence evidence = {.is_epoch_denied = p->is_epoch_denied,
-                                                    .epoch = p->scan.batch.leader_epoch,
-                                                    .epochs_below = args->epochs_below,
-                                                    .may_be_torn = may_be_torn};
-    if (!rw_verdict_is_loss(&evidence))
-        return RW_OK;
-    rw_diag(log->env->diag, RW_WARN, "log",
-            "an invalid batch is not an interrupted write; the replica may lack committed records",
-            rw_kv_str("dir", log->dir), rw_kv_int("offset", p->next));
-    rw_log_set_short(log, true);
-    return rw_log_store_damage(log); /* before the truncation removes the evidence */
-}
-
-int rw_log_recover_segment(struct rw_log *log, struct rw_segment *s, int64_t next_base,
-                           const struct rw_log_open_args *args, const struct rw_resume_point *point,
-                           int64_t *ret_next, bool *ret_stop)
-{
-    struct pass p = {.log = log,
-                     .s = s,
-                     .next = s->base,
-                     .below = next_base,
-                     .trust = args->recovery_point,
-                     .mark = rw_log_synced_mark(log, args),
-                     .is_clean = args->clean,
-                     .check = true,
-                     .note = true};
-    const uint64_t from = rw_resume_indexes(log, s, point);
-    log->dir_changes++; /* else an old index could come back in place of the new one */
-    if (from > 0 && from == point->position)
-        p.next = point->offset;
-    /* With nothing to read in the last segment, the sync in recover.c is enough. */
-    int rc = from < s->size || next_base < INT64_MAX ? drop_cached_pages(&p, from) : RW_OK;
-    if (!rc)
-        rc = walk_segment(&p, from);
+    struct rw_segment *s = p->s;
+    const bool is_indexed =
+        !s->is_swap && rw_segment_load_indexes(s, log->read_only, p->task->next_base);
+    int rc = is_indexed ? ends_as_closed(p) : 0;
     if (rc)
         return rc;
-    *ret_next = p.next;
-    *ret_stop = p.below != next_base;
-    const bool may_skip = !log->is_replica || p.below < INT64_MAX;
-    if (p.lost && may_skip) {
-        s->keep_tail = true;
-        s->size = p.good;
-    } else if (p.bad && p.next < p.mark && p.good == s->size && may_skip) {
-        s->keep_tail = true; /* the last batch hides where it ended */
-    } else if (p.good != s->size) {
-        bool zeros;
-        rc = rw_scan_is_zero(s->file, p.good, s->size, &zeros);
-        if (!rc && !zeros)
-            rc = note_lost_records(&p, args);
-        if (rc)
-            return rc;
-        rw_diag(log->env->diag, zeros ? RW_INFO : RW_WARN, "log",
-                zeros             ? "cutting off zeros behind the end"
-                : p.next < p.mark ? "truncating the corrupt end of a segment"
-                                  : "cutting off what a crash left unfinished",
-                rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base),
-                rw_kv_int("offset", p.next), rw_kv_uint("bytes", s->size - p.good));
-        log->cut_bytes += zeros ? 0 : s->size - p.good;
-        s->size = p.good; /* the file follows in recover.c */
-        *ret_stop = true;
+    if (is_indexed && log->read_only && is_sealed(p) && !s->batches.file) {
+        s->found_end = p->task->next_base;
+        s->is_whole = !log->contiguous;
+        return 1;
     }
-    s->synced = 0;
-    s->reserved = s->file_end = s->size;
+    if (!is_indexed && !log->read_only && !s->size)
+        rw_segment_new_indexes(s, log->dir, &log->config);
+    rc = !is_indexed && !log->read_only && s->size ? rebuild_indexes(p) : walk_end(p);
+    /* The mark said clean, the file does not: believe the file. */
+    if (!rc && !log->read_only && !is_sealed(p) && is_irregular(p))
+        rc = walk_after_crash(p, &(struct rw_resume_point){0});
     return rc;
+}
+
+/* What was written before record batch v2 is no batch, but neither is it what a crash left: to cut
+ * it off would be to lose it. */
+static int refuse_old_format(struct rw_log *log, struct rw_segment *s)
+{
+    bool old = false;
+    int rc = s->size ? rw_scan_is_old_format(s->file, 0, s->size, &old) : RW_OK;
+    if (!old)
+        return rc;
+    rw_diag(log->env->diag, RW_ERROR, "log", "a segment has messages from before record batch v2",
+            rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base));
+    return RW_E_UNSUPPORTED;
+}
+
+/* A roll may have left it, though the name of the new segment is lost. Later ones are not used. */
+static bool has_snapshot(const struct rw_log *log, int64_t offset)
+{
+    struct rw_path path;
+    uint64_t size;
+    return rw_path_of(&path, log->dir, offset, RW_SUFFIX_SNAPSHOT, NULL) == RW_OK &&
+           log->env->vfs->ops->path_size(log->env->vfs, path.s, &size) == RW_OK;
+}
+
+int rw_log_load_segment(struct rw_log *log, struct rw_segment *s,
+                        const struct rw_segment_task *task, bool *ret_is_last)
+{
+    const struct rw_log_open_args *args = task->args;
+    /* One that ends at the recovery point may have been sealed since, without a sync (roll.c). */
+    const bool scans = !log->read_only && !args->clean && task->next_base >= args->recovery_point;
+    struct pass p = {log, s, task, s->size, .notes_from = UINT64_MAX, .is_trusted = true};
+    s->may_be_unsynced =
+        scans && s->base < args->recovery_point && has_snapshot(log, args->recovery_point);
+    /* A power failure after a roll can leave an empty index and a zeroed checksum, which match. */
+    s->has_txn_file &= !scans || s->aborted.n > 0;
+    s->next_base = is_sealed(&p) ? task->next_base : 0;
+    *ret_is_last = false;
+    int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
+    if (!rc)
+        rc = scans ? walk_after_crash(&p, task->point) : load_trusted(&p);
+    if (!rc)
+        rc = conclude(&p, ret_is_last);
+    if (rc < 0)
+        return rc;
+    s->sealed = !*ret_is_last;
+    s->synced = p.is_trusted ? s->size : 0;
+    s->reserved = s->file_end = s->size;
+    rw_checked_init(&s->checked, s->size, rw_mono_us(log->env->clock));
+    if (*ret_is_last && !log->read_only)
+        rw_segment_load_first_timestamp(s); /* segment.ms is measured from it */
+    return scans && s->sealed ? rw_log_close_indexes(log, s) : RW_OK;
 }

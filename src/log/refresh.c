@@ -13,9 +13,8 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/descriptors.h"
-#include "log/lost.h"
+#include "log/inventory.h"
 #include "log/reader_index.h"
-#include "log/sync_point.h"
 
 enum { CHUNK = 64 << 10 };
 
@@ -140,11 +139,13 @@ static int scan_new_batches(struct rw_log *log, struct rw_segment *s, uint64_t f
     struct rw_scan scan;
     uint64_t file_size;
     int rc = s->file->ops->size(s->file, &file_size);
+    /* New batches of a log without gaps follow from their predecessors, unless they are corrupt. */
+    if (!rc && (!log->contiguous || from == 0 || end < synced))
+        rc = rw_batch_index_load(log, s);
     if (rc)
         return rc;
     rw_log_scan(log, s, from, file_size, INT64_MAX, NULL, CHUNK, &scan);
     rw_scan_continue(&scan, end);
-    scan.known_end = synced;
     while ((rc = rw_scan_next(&scan)) != 0) {
         const uint8_t *body;
         if (rc == 1 && (rc = rw_scan_check(&scan, &body)) == RW_OK) {
@@ -152,8 +153,8 @@ static int scan_new_batches(struct rw_log *log, struct rw_segment *s, uint64_t f
             rw_reader_index_add(log, s, &scan, seen.max_timestamp, seen.max_timestamp_offset);
             continue;
         }
-        if (rw_read_has_failed(rc) ||
-            (rc = rw_log_skip_corruption(log, &scan, seen.size, seen.end, synced)) != 1)
+        if (rw_read_has_failed(rc) || seen.end >= synced || (rc = rw_scan_resync(&scan)) != 1 ||
+            scan.offset > synced)
             break;
         seen.has_skipped = true;
     }
@@ -269,6 +270,8 @@ static int next_segment(struct rw_log *log, struct newer *n)
      * Or he took some of it back, and the name that was found is an old one. */
     unsigned rewinds = rw_log_rewinds(log);
     rc = follow_active(log, s->base);
+    if (!rc)
+        rc = rw_batch_index_load(log, rw_log_active(log));
     if (rc || rewinds != rw_log_rewinds(log)) {
         rw_segment_unref(s);
         return rc ? rc : 1;
@@ -277,6 +280,7 @@ static int next_segment(struct rw_log *log, struct newer *n)
     rw_segment_deactivate(rw_log_active(log));
     rw_log_lock(log);
     rw_log_active(log)->sealed = true;
+    rw_log_active(log)->is_whole = !log->contiguous;
     rw_log_push_segment(log, s);
     log->last_end = s->base;
     log->last_known = false;
@@ -340,6 +344,7 @@ static int reopen_segments(struct rw_log *log, int64_t synced)
     log->segments_n = fresh->segments_n;
     log->segments_cap = fresh->segments_cap;
     log->bytes = fresh->bytes;
+    log->ignores_entries = fresh->ignores_entries;
     log->manifest.damage = fresh->manifest.damage;
     log->last_end = fresh->last_end;
     log->last_at = fresh->last_at;
@@ -403,12 +408,38 @@ static int has_unread_bytes(struct rw_log *log)
     return rc ? rc : size > s->size;
 }
 
+static int read_mark(struct rw_log *log, int64_t *mark)
+{
+    struct rw_segment *s = rw_log_active(log);
+    const int rc = rw_batch_index_load(log, s);
+    return rc ? rc : rw_batch_index_raise_mark(log, s, mark);
+}
+
+/* 1: the records from the end up to `synced` are lost. A writer lowers the marks before it
+ * truncates, so they are read again after the scan. In old data with gaps, a truncation may have
+ * left the recovery point above the last batch. */
+static int is_end_lost(struct rw_log *log, int64_t synced)
+{
+    struct rw_inventory inventory = {.env = log->env, .dir = log->dir, .is_own = true};
+    struct rw_log_facts facts;
+    const char *slash = strrchr(log->dir, '/');
+    int64_t mark = log->last_end;
+    int rc = read_mark(log, &mark);
+    if (rc || mark >= synced)
+        return rc ? rc : 1;
+    if (!log->is_standalone || !(log->contiguous || log->had_entries))
+        return 0;
+    rc = rw_inventory_look_up(&inventory, slash ? slash + 1 : log->dir, &facts);
+    rw_inventory_deinit(&inventory);
+    return rc ? rc : facts.recovery_point >= synced;
+}
+
 /* The scan has stopped before the end of the file, or below the recovery point. If more was synced
  * before a second scan began, and that one stops too, the rest is corrupt or lost. */
 static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t *ret_end)
 {
     int64_t synced = rw_max(recovery_point, log->last_end);
-    int rc = rw_sync_point_load(log, &synced);
+    int rc = read_mark(log, &synced);
     if (rc || synced == log->last_end)
         return rc;
     rc = follow_active(log, synced);
@@ -418,7 +449,7 @@ static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t 
         return rc;
     rc = has_unread_bytes(log);
     if (rc == 0)
-        rc = rw_log_is_end_lost(log, synced, log->contiguous);
+        rc = is_end_lost(log, synced);
     if (rc != 1)
         return rc;
     *ret_end = synced;
@@ -433,7 +464,8 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
     int rc = args->has_same_files && !rw_file_cache_is_stale(log->files)
                  ? follow_active(log, args->synced)
                  : follow_directory(log, args->synced);
-    const bool is_short = log->is_standalone && log->last_end < args->synced;
+    const bool is_short = (log->is_standalone && log->last_end < args->synced) ||
+                          log->last_end < rw_entry_end_offset(&rw_log_active(log)->batches.last);
     if (!rc && (is_short || (rc = has_unread_bytes(log)) == 1))
         rc = find_corrupt_end(log, args->synced, &corrupt_end);
     if (!rc)

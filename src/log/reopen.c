@@ -1,15 +1,11 @@
 /* See reopen.h. */
 #include "log/reopen.h"
 
-#include "base/bytes.h"
 #include "base/order.h"
 #include "log/checkpoint.h"
 #include "log/damage.h"
-#include "log/recover_segment.h"
 #include "log/splice.h"
 #include "log/state.h"
-
-enum { SCAN_BYTES = 64 << 10 };
 
 static int open_in_place_of(struct rw_log **log, struct rw_log_open_args args)
 {
@@ -67,73 +63,6 @@ int rw_log_mend(struct rw_log **log, const struct rw_splice *splice)
         rc = open_in_place_of(log, args);
     return rc ? rw_log_fail(*log, rc, "opening it again after a repair", args.recovery_point)
               : rw_log_flush_now(*log, NULL);
-}
-
-int64_t rw_log_base_before(struct rw_log *log, int64_t offset)
-{
-    return log->segments[rw_log_segment_at(log, offset - 1)]->base;
-}
-
-/* What is left of the batches from `offset` on goes, if a header tells where they began. */
-static int cut_replaced_end(struct rw_log *log, int64_t offset)
-{
-    struct rw_segment *s = log->segments[rw_log_segment_at(log, offset)];
-    struct rw_scan scan;
-    uint64_t size = 0;
-    int rc = s->file->ops->size(s->file, &size);
-    if (rc)
-        return rc;
-    rw_log_scan(log, s, 0, size, offset, NULL, 64U << 10U, &scan);
-    do {
-        rc = rw_scan_next(&scan);
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
-            rc = rw_scan_resync(&scan);
-    } while (rc == 1 && scan.offset < offset);
-    rw_scan_deinit(&scan);
-    if (rc == 1 && (rc = s->file->ops->truncate(s->file, scan.next)) == RW_OK)
-        rc = s->file->ops->sync_full(s->file);
-    return rc;
-}
-
-/* Batches that were never synced in this log have not brought their epochs into its checkpoint. */
-static int note_later_epochs(struct rw_log *log, struct rw_slice batches)
-{
-    struct rw_batch b;
-    int rc = RW_OK;
-    rw_log_lock(log);
-    for (size_t at = 0; !rc && rw_batch_decode(batches.p + at, batches.n - at, &b) == RW_OK;
-         at += rw_batch_size(&b))
-        if (b.leader_epoch > rw_epochs_latest(&log->epochs) &&
-            !(rc = rw_epochs_reserve(&log->epochs, 1)))
-            rw_epochs_assign(&log->epochs, b.leader_epoch, b.base_offset);
-    rw_log_unlock(log);
-    return rc ? rc : rw_log_flush_now(log, NULL);
-}
-
-int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches)
-{
-    struct rw_range range = {(int64_t)rw_load_be64(batches.p), 0};
-    struct rw_path path;
-    struct rw_batch b;
-    for (size_t at = 0; at < batches.n; at += rw_batch_size(&b)) {
-        if (rw_batch_decode(batches.p + at, batches.n - at, &b) ||
-            (b.leader_epoch <= rw_log_latest_epoch(*log) && !rw_log_epoch_is_true(*log, &b)))
-            return RW_E_RANGE;
-        range.below = rw_batch_last_offset(&b) + 1;
-    }
-    if (rw_log_base_before(*log, range.below + 1) != range.below)
-        return RW_E_RANGE;
-    int rc = note_later_epochs(*log, batches);
-    if (!rc)
-        rc = cut_replaced_end(*log, range.from);
-    if (!rc)
-        rc = rw_path_of(&path, (*log)->dir, range.from, RW_SUFFIX_LOG, NULL);
-    if (!rc)
-        rc = rw_file_replace((*log)->env, path.s, batches.p, batches.n, true);
-    if (rc)
-        return rc;
-    rw_log_forget_damage(*log, range);
-    return rw_log_mend(log, NULL);
 }
 
 /* ---- the former copy ---- */
@@ -214,55 +143,19 @@ static int open_former(const struct rw_env *env, const char *dir, struct rw_uuid
     return rc ? rc : rw_log_open(env, ret_path->s, &config, &args, ret_log);
 }
 
-/* Only the next batch can show that an offset after a gap is too high, and the last batch of a
- * truncated segment has none. */
-static int confirm_offset(const struct rw_segment *s, const struct rw_scan *scan, int64_t known_end,
-                          bool *ret_is_sure)
-{
-    bool follows_gap = false;
-    const bool is_before_loss = scan->next == s->size && scan->offset < scan->below;
-    const int rc =
-        is_before_loss ? rw_log_is_gap_before(s, scan->batch.base_offset, &follows_gap) : RW_OK;
-    *ret_is_sure = !follows_gap || scan->offset == known_end;
-    return rc;
-}
-
-/* Ends the range before the first batch whose offset is in doubt, unless that very offset was asked
- * for. */
-static int keep_confirmed_batches(struct rw_log *former, int64_t offset, int64_t known_end,
-                                  struct rw_log_range *range, bool *ret_is_confirmed)
-{
-    struct rw_scan scan;
-    const struct rw_segment *s = range->hold;
-    const int64_t below = rw_log_segment_end(former, rw_log_segment_at(former, s->base));
-    uint64_t end = range->at;
-    bool is_sure = true;
-    int rc = RW_OK;
-    rw_log_scan(former, s, range->at, s->size, below, NULL, SCAN_BYTES, &scan);
-    while (!rc && end < range->at + range->n && (rc = rw_scan_next(&scan)) == 1) {
-        rc = confirm_offset(s, &scan, known_end, &is_sure);
-        if (rc || (!is_sure && scan.batch.base_offset != offset))
-            break;
-        end = scan.next;
-    }
-    rw_scan_deinit(&scan);
-    *ret_is_confirmed = is_sure || end < scan.next;
-    range->n = (size_t)(end - range->at);
-    return rw_read_has_failed(rc) ? rc : range->n ? RW_OK : RW_E_CORRUPT;
-}
-
-int rw_log_read_former(struct rw_log *log, int64_t offset, int64_t known_end, size_t max_bytes,
-                       struct rw_log_range *ret_range, struct rw_former_read *ret_read)
+int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
+                       struct rw_log_range *ret_range, int64_t *ret_dropped_below)
 {
     struct rw_path path;
     struct rw_log *former;
     int rc = open_former(log->env, log->dir, log->topic_id, &path, &former);
     if (rc)
         return rc;
-    *ret_read = (struct rw_former_read){.dropped_below = rw_log_dropped_below(former)};
+    *ret_dropped_below = rw_log_dropped_below(former);
     rc = rw_log_read_unchecked(former, offset, INT64_MAX, max_bytes, true, ret_range);
     if (!rc && ret_range->n) {
-        rc = keep_confirmed_batches(former, offset, known_end, ret_range, &ret_read->is_confirmed);
+        struct rw_segment *s = ret_range->hold;
+        rc = rw_log_check_headers(former, s, s->size, INT64_MAX, ret_range);
         if (rc)
             rw_log_range_release(ret_range);
     }

@@ -16,26 +16,16 @@ struct rw_splice;
 bool rw_log_has_lost_segment(const struct rw_log *log);
 /* Installs the splice, which may be NULL, and reads again what was read past damage. */
 RW_MUST int rw_log_mend(struct rw_log **log, const struct rw_splice *splice);
-/* Of the last segment that begins below the offset, or else of the first. */
-int64_t rw_log_base_before(struct rw_log *log, int64_t offset);
-/* Makes a segment of intact batches that lie in damage. RW_E_RANGE: they do not end where another
- * segment begins, or are not of this log's leader epochs. */
-RW_MUST int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches);
 
 /* rw_log_reset(), but the log becomes the former copy, unless there is one already. */
 RW_MUST int rw_log_reset_aside(struct rw_log **log, int64_t offset);
 /* rw_log_reset(), but the log is renamed to a directory *-stray that only an operator deletes. */
 RW_MUST int rw_log_reset_to_stray(struct rw_log **log, int64_t offset);
 bool rw_log_has_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id);
-struct rw_former_read {
-    int64_t dropped_below; /* its rw_log_dropped_below() */
-    bool is_confirmed;     /* else the range is one batch, whose offset may be corrupt */
-};
-/* [R] As rw_log_read_unchecked(), but it checks the offsets. A batch that ends at `known_end`
- * counts as confirmed; 0: none does. RW_E_NOT_FOUND: there is no former copy. */
-RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, int64_t known_end,
-                               size_t max_bytes, struct rw_log_range *ret_range,
-                               struct rw_former_read *ret_read);
+/* [R] As rw_log_read_unchecked(), and gives that copy's rw_log_dropped_below(). RW_E_NOT_FOUND:
+ * there is no former copy. */
+RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
+                               struct rw_log_range *ret_range, int64_t *ret_dropped_below);
 /* Deletes it, or only renames it if it may be the last copy of some records: it has followed no
  * leader since `unclean_epoch`, or has offsets in `not_copied`. */
 RW_MUST int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,

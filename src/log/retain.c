@@ -61,7 +61,7 @@ static int64_t delete_at(const struct rw_log *log)
 
 static int rename_one(struct rw_log *log, struct rw_segment *s)
 {
-    rw_segment_disown(s);
+    rw_segment_disown(log, s);
     int rc = rw_segment_rename_deleted(log->env, log->dir, s->base);
     if (rc)
         return rw_log_fail(log, rc, "deleting a segment", s->base);
@@ -80,14 +80,14 @@ static int rename_one(struct rw_log *log, struct rw_segment *s)
 
 int rw_log_delete_behind(struct rw_log *log, size_t keep)
 {
-    const int64_t last_kept = keep ? log->segments[keep - 1]->base : 0;
     int rc = reserve_deleted(log, log->segments_n - keep);
-    if (log->manifest.sealed_below > last_kept)
-        rw_log_note_number(log, &log->manifest.sealed_below, last_kept);
     if (!rc)
         rc = rw_log_sync_directory(log);
     while (!rc && log->segments_n > keep) {
         struct rw_segment *last = rw_log_active(log);
+        /* Its entries would prove a loss. */
+        if ((rc = rw_batch_index_cut(log, last, 0)) != RW_OK)
+            return rw_log_fail(log, rc, "cutting a batch index", last->base);
         rc = rename_one(log, last);
         if (rc)
             return rc;

@@ -5,7 +5,6 @@
 #include "log/state.h"
 
 #include "base/assert.h"
-#include "base/crc32c.h"
 #include "log/zeros_ahead.h"
 #include "log/checkpoint.h"
 #include "log/tail.h"
@@ -71,9 +70,10 @@ static int disown_indexes(struct rw_log *log, const struct rw_segment *s)
 
 int rw_log_sync_indexes(struct rw_log *log, struct rw_segment *s)
 {
-    if (rw_segment_sync_indexes(s) == RW_OK && rw_log_sync_aborted_of(log, s) == RW_OK)
-        return RW_OK;
-    int rc = disown_indexes(log, s);
+    int rc = rw_batch_index_sync(log, s);
+    if (rc || (rw_segment_sync_indexes(s) == RW_OK && rw_log_sync_aborted_of(log, s) == RW_OK))
+        return rc;
+    rc = disown_indexes(log, s);
     return rc ? rc : rw_log_sync_directory(log);
 }
 
@@ -110,6 +110,9 @@ int rw_log_seal(struct rw_log *log, struct rw_segment *s)
     int rc = rw_log_close_indexes(log, s);
     if (rc)
         return rw_log_fail(log, rc, "removing an index that is not whole", s->base);
+    rc = rw_batch_index_release(log, s);
+    if (rc)
+        return rw_log_fail(log, rc, "writing a batch index", s->base);
     rc = rw_zeros_ahead_cut(s);
     return rc ? rw_log_fail(log, rc, "cutting off zeros", s->base) : RW_OK;
 }
@@ -141,63 +144,29 @@ int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable)
     return rc;
 }
 
-/* [L] Takes the text of the cache to be written. False: it is in the file, or somebody is writing
- * it. */
-static bool take_epochs(struct rw_log *log, struct rw_buf *text)
+/* Old segments have no other record of their epochs, so the file must never be lost while they are
+ * left. A repair of the metadata log reads it too. */
+int rw_log_write_epochs(struct rw_log *log, bool durably)
 {
-    if (!log->epochs.dirty || log->epochs_busy)
-        return false;
-    rw_epochs_format(&log->epochs, text);
-    log->epochs_busy = true;
-    log->epochs_were_vouched |= log->manifest.epochs_crc != RW_NO_EPOCHS_CRC;
-    log->epochs_writing = log->epochs.unsaved;
-    log->epochs.unsaved = INT64_MAX;
-    log->epochs.dirty = false;
-    return true;
-}
-
-/* A crash between the two writes leaves a checkpoint that is ahead of the manifest. The next open
- * trusts it if one entry is all that was added, and otherwise reads the epochs from the batches. */
-static int store_epochs(struct rw_log *log, const struct rw_buf *text, bool is_complete)
-{
-    const int64_t crc = is_complete && !text->failed && log->manifest_file.is_kept
-                            ? (int64_t)rw_crc32c(0, text->p, text->n)
-                            : RW_NO_EPOCHS_CRC;
+    struct rw_buf text = {0};
     struct rw_path path;
-    if (crc != RW_NO_EPOCHS_CRC && crc == log->manifest.epochs_crc)
-        return RW_OK; /* recovery has found in the batches what the file says */
-    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
-    if (!rc)
-        rc = text->failed ? RW_E_NOMEM : rw_file_replace(log->env, path.s, text->p, text->n, true);
-    /* After a failure, batches will be synced that the file does not know. Recovery still uses it
-     * for the older ones, so its checksum is kept. */
-    struct rw_manifest *m = &log->manifest;
-    if (!rc || m->epochs_crc != RW_NO_EPOCHS_CRC)
-        rw_log_note_number(log, &m->outdated_epochs_crc, rc ? m->epochs_crc : 0);
-    rw_log_note_number(log, &m->epochs_crc, rc ? RW_NO_EPOCHS_CRC : crc);
-    return rc ? rc : rw_log_sync_manifest(log);
-}
-
-int rw_log_write_epochs(struct rw_log *log)
-{
-    struct rw_buf text;
-    rw_buf_init(&text);
     rw_log_lock(log);
-    const bool mine = take_epochs(log, &text), is_complete = !log->epochs.went_back;
+    durably |= log->manifest.indexed_from > 0 || rw_log_is_metadata(log);
+    const bool is_due = log->epochs.dirty || (durably && log->are_epochs_unsynced);
+    if (is_due)
+        rw_epochs_format(&log->epochs, &text);
+    log->epochs.dirty = false;
     rw_log_unlock(log);
-    if (!mine)
+    if (!is_due)
         return RW_OK;
-    const int rc = store_epochs(log, &text, is_complete);
-    rw_log_lock(log);
-    if (rc) {
-        log->epochs.dirty = true;
-        if (log->epochs_writing < log->epochs.unsaved)
-            log->epochs.unsaved = log->epochs_writing;
-    }
-    log->epochs_writing = INT64_MAX;
-    log->epochs_busy = false;
-    rw_log_unlock(log);
+    int rc = text.failed ? RW_E_NOMEM : rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
+    if (!rc)
+        rc = rw_file_replace(log->env, path.s, text.p, text.n, durably);
     rw_buf_deinit(&text);
+    log->are_epochs_unsynced = !durably;
+    rw_log_lock(log);
+    log->epochs.dirty |= rc != RW_OK;
+    rw_log_unlock(log);
     return rc;
 }
 
@@ -207,20 +176,6 @@ static bool is_flushed(struct rw_log *log, const struct rw_segment *s)
     bool flushed = s->synced == s->size;
     rw_log_unlock(log);
     return flushed;
-}
-
-/* Without a manifest, recovery cannot tell the lost end of a segment from a gap of compaction, nor
- * in a broker's log from a missing segment. It keeps what follows, and the journal could not put
- * those records back. Under a durable policy little is unsynced, so the writer can wait for it. A
- * replica must under any policy: with such a gap it would pass for complete, and could lead. */
-bool rw_log_must_flush_to_roll(struct rw_log *log)
-{
-    rw_log_lock(log);
-    const bool has_manifest = log->manifest_file.exists;
-    rw_log_unlock(log);
-    return !has_manifest && !rw_log_active(log)->keep_tail &&
-           (log->manifest_file.is_kept || log->config.cleanup_compact || !log->contiguous) &&
-           (rw_log_is_synced_always(log) || log->is_replica);
 }
 
 /* The metadata log is not served, but like the coordinators' it keeps a reserve. */
@@ -256,13 +211,16 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     if (log->is_appending)
         return RW_E_AGAIN;
     rw_tail_drop(log);
-    int rc = rw_log_must_flush_to_roll(log) ? rw_log_flush_now(log, NULL) : RW_OK;
-    if (!rc && !is_brokers(log))
-        rc = sync_oldest_files(log);
+    int rc = is_brokers(log) ? RW_OK : sync_oldest_files(log);
     if (!rc)
         rc = rw_log_seal(log, old);
     if (rc)
         return rc;
+    const bool is_whole = !rw_log_has_damage_in(log, (struct rw_range){base - 1, base});
+    rw_log_lock(log);
+    old->next_base = base;
+    old->is_whole = is_whole;
+    rw_log_unlock(log);
     /* The indexes and the end must be on disk before the recovery point passes `base`. With
      * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
      * in any case, since it rolls on an event loop. */
@@ -295,8 +253,7 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     if (!defers && !done && is_flushed(log, old) && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
         return rc;
     /* It can be had again by reading the log: a full disk must not stop the roll that retention
-     * needs to free space. The epochs are left to the next flush, because their file needs a sync.
-     */
+     * needs to free space. */
     rc = rw_log_write_snapshot(log, base, false);
     if (rc)
         rw_diag(log->env->diag, RW_WARN, "log", "no producer snapshot at roll",

@@ -1,6 +1,6 @@
 /*
  * Reads a log piece by piece to find damage before a reader does, and overwrites damage with the
- * same batches from another copy. It keeps the set of damage.h true for what it has read.
+ * batches that its entries name. It keeps the set of damage.h true for what it has read.
  * [R] as in log.h; not beside a truncation.
  */
 #pragma once
@@ -27,12 +27,6 @@ void rw_scrub_seek(struct rw_log *log, struct rw_scrub *s, int64_t offset);
 /* [R] Reads about `bytes`. 1: there is more below `below`. 0: done. RW_E_CORRUPT: it stands before
  * damage, and finds it again unless that is patched or skipped. */
 RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes);
-/* [R] If the damage is one batch with a wrong offset, length or version, which its CRC does not
- * cover, adds that batch to `out` as it was written. */
-RW_MUST int rw_scrub_rebuild(struct rw_log *log, const struct rw_scrub *s, struct rw_buf *out);
-/* [R] The likely base offset of the first damaged batch, if a gap may precede it. Else s->offset.
- */
-int64_t rw_scrub_claimed_offset(struct rw_log *log, const struct rw_scrub *s);
 /* The leader epoch that the log has noted for that offset. */
 int32_t rw_scrub_epoch_at(struct rw_log *log, int64_t offset);
 /* [R] The first of another replica's batches, as far as they are known to be this log's: they have
@@ -42,12 +36,11 @@ struct rw_slice rw_scrub_vouched(struct rw_log *log, const struct rw_scrub *s,
 /* [R] Whether the first damaged header, or the one behind the damage, is that of another batch than
  * these have there. Epochs do not tell that after a disk was put back in time. */
 bool rw_scrub_contradicts(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches);
-/* [R] Durably overwrites the damage, or its beginning, with batches that start at s->offset.
- * RW_E_RANGE: they are not the ones that were there, as after a compaction; nothing is written.
- * RW_E_TOO_BIG: they are, but the damage has more bytes, which only a splice removes.
- * RW_E_SHORT: that shows only when the same replica's batches from *ret_next on are added. */
-RW_MUST int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches,
-                           int64_t *ret_next);
+/* [R] Durably overwrites the damage, or its beginning, with those batches that equal its entries.
+ * RW_E_RANGE: the first entry is lost, or matches none of them; nothing is written. */
+RW_MUST int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches);
+/* [R] The same for one batch of the journal, anywhere in the log. */
+RW_MUST int rw_scrub_restore(struct rw_log *log, struct rw_slice batch);
 void rw_scrub_skip_damage(struct rw_scrub *s);
 /* Lets go of the segment; also after the log was closed. */
 void rw_scrub_deinit(struct rw_scrub *s);

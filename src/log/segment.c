@@ -25,6 +25,7 @@ static int segment_new(const struct rw_log *log, int64_t base, const struct rw_l
     s->files = log->files;
     atomic_init(&s->refs, 1);
     s->base = base;
+    s->batches.last = rw_entry_origin(base);
     s->aborted_lost_from = INT64_MAX;
     s->max_timestamp = s->max_timestamp_offset = s->first_timestamp = s->noted_timestamp = -1;
     s->created_ms = rw_wall_ms(env->clock);
@@ -70,7 +71,9 @@ static int create_staged(const struct rw_log *log, int64_t base, const char *sta
     int rc = segment_new(log, base, config, &s);
     if (rc)
         return rc;
-    rc = open_log_file(s, stage, RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC);
+    rc = rw_batch_index_create(s, stage ? RW_SUFFIX_SWAP : NULL);
+    if (!rc)
+        rc = open_log_file(s, stage, RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC);
     if (rc) {
         rw_segment_unref(s);
         return rc;
@@ -116,9 +119,13 @@ int rw_segment_use_spare(struct rw_segment *s, const char *dir, const struct rw_
     if (!rc)
         rc = rw_path_of(&to, dir, s->base, RW_SUFFIX_LOG, NULL);
     if (!rc)
+        rc = rw_batch_index_create(s, NULL);
+    if (!rc)
         rc = s->env->vfs->ops->rename(s->env->vfs, from.s, to.s);
     if (rc)
         return rc;
+    if (s->reserved && s->batches.file) /* without it, only a break needs new space */
+        (void)s->batches.file->ops->reserve(s->batches.file, s->reserved / 2);
     rw_cached_file_placed(s->file);
     rw_segment_new_indexes(s, dir, config);
     return RW_OK;
@@ -138,7 +145,7 @@ int rw_segment_create_cleaned(const struct rw_log *log, int64_t base,
     return create_staged(log, base, RW_SUFFIX_CLEANED, config, ret_segment);
 }
 
-static int open_staged(const struct rw_log *log, int64_t base, const char *stage,
+static int open_staged(struct rw_log *log, int64_t base, const char *stage,
                        const struct rw_log_config *config, bool read_only,
                        struct rw_segment **ret_segment)
 {
@@ -152,6 +159,8 @@ static int open_staged(const struct rw_log *log, int64_t base, const char *stage
     s->is_swap = stage != NULL;
     if (!rc && !s->is_swap)
         rc = rw_segment_load_aborted(s, log->dir, read_only);
+    if (!rc && !s->is_swap)
+        rc = rw_batch_index_load(log, s);
     if (rc) {
         rw_segment_unref(s);
         return rc;
@@ -162,13 +171,13 @@ static int open_staged(const struct rw_log *log, int64_t base, const char *stage
     return RW_OK;
 }
 
-int rw_segment_open(const struct rw_log *log, int64_t base, const struct rw_log_config *config,
+int rw_segment_open(struct rw_log *log, int64_t base, const struct rw_log_config *config,
                     bool read_only, struct rw_segment **ret_segment)
 {
     return open_staged(log, base, NULL, config, read_only, ret_segment);
 }
 
-int rw_segment_open_swap(const struct rw_log *log, int64_t base, const struct rw_log_config *config,
+int rw_segment_open_swap(struct rw_log *log, int64_t base, const struct rw_log_config *config,
                          struct rw_segment **ret_segment)
 {
     return open_staged(log, base, RW_SUFFIX_SWAP, config, true, ret_segment);
@@ -186,6 +195,8 @@ void rw_segment_unref(struct rw_segment *s)
     rw_index_deinit(&s->offsets);
     rw_index_deinit(&s->times);
     rw_txn_index_deinit(&s->aborted);
+    rw_file_close(s->batches.file);
+    rw_buf_deinit(&s->batches.waiting);
     rw_file_close(s->file);
     rw_free(s);
 }
@@ -195,6 +206,7 @@ int rw_segment_activate(struct rw_segment *s)
     /* An index that cannot be opened now is tried again at each use. */
     (void)!rw_cached_file_activate(s->offsets.file);
     (void)!rw_cached_file_activate(s->times.file);
+    (void)!rw_cached_file_activate(s->batches.file);
     return rw_cached_file_activate(s->file);
 }
 
@@ -202,6 +214,7 @@ static void for_each_file(struct rw_segment *s, void (*act)(struct rw_file *))
 {
     act(s->times.file);
     act(s->offsets.file);
+    act(s->batches.file);
     act(s->file);
 }
 
@@ -210,15 +223,20 @@ void rw_segment_deactivate(struct rw_segment *s)
     for_each_file(s, rw_cached_file_deactivate);
 }
 
-void rw_segment_disown(struct rw_segment *s)
+void rw_segment_disown(struct rw_log *log, struct rw_segment *s)
 {
+    rw_batch_index_retire(log, s);
+    struct rw_file *entries = s->batches.file;
     const bool is_held = atomic_load(&s->refs) > 1;
     /* If that fails, so does the reader's next call. The deletion must go on. */
     const bool is_pinned = is_held && rw_cached_file_pin(s->file, NULL) == RW_OK;
+    const bool are_pinned = is_held && entries && rw_cached_file_pin(entries, NULL) == RW_OK;
     rw_segment_deactivate(s);
     for_each_file(s, is_held ? rw_cached_file_disown : rw_cached_file_discard);
     if (is_pinned)
         rw_cached_file_unpin(s->file);
+    if (are_pinned)
+        rw_cached_file_unpin(entries);
 }
 
 void rw_segment_load_first_timestamp(struct rw_segment *s)
@@ -248,16 +266,6 @@ static struct rw_file *open_index(struct rw_segment *s, const char *suffix, bool
     }
     *ret_n = (uint32_t)(size / entry_size);
     return f;
-}
-
-struct rw_time_entry rw_segment_stored_time_entry(struct rw_segment *s)
-{
-    uint8_t entry[RW_TIME_ENTRY_SIZE];
-    struct rw_index_view v = {.entry_size = RW_TIME_ENTRY_SIZE};
-    v.file = open_index(s, RW_SUFFIX_TIMEINDEX, true, v.entry_size, &v.n);
-    const bool has_entry = v.n > 0 && rw_index_view_entry(&v, v.n - 1, entry);
-    rw_file_close(v.file);
-    return has_entry ? rw_time_entry_decode(entry) : (struct rw_time_entry){0};
 }
 
 /* Evenly spaced entries, always with the first and the last, into `ret`. Returns how many. */
@@ -522,8 +530,17 @@ void rw_segment_note_end(struct rw_segment *s)
 }
 
 /* Renamed from last to first. Rebuilding the last two also finds lost aborts. */
-static const char *const segment_suffixes[] = {RW_SUFFIX_LOG, RW_SUFFIX_TXNINDEX, RW_SUFFIX_TXNCRC,
-                                               RW_SUFFIX_INDEX, RW_SUFFIX_TIMEINDEX};
+static const char *const segment_suffixes[] = {RW_SUFFIX_LOG,      RW_SUFFIX_BATCHINDEX,
+                                               RW_SUFFIX_TXNINDEX, RW_SUFFIX_TXNCRC,
+                                               RW_SUFFIX_INDEX,    RW_SUFFIX_TIMEINDEX};
+
+int rw_segment_remove_file(const struct rw_env *env, const char *dir, int64_t base,
+                           const char *suffix)
+{
+    struct rw_path path;
+    const int rc = rw_path_of(&path, dir, base, suffix, NULL);
+    return rc ? rc : rw_file_remove(env, path.s);
+}
 
 int rw_segment_rename_deleted(const struct rw_env *env, const char *dir, int64_t base)
 {

@@ -1,5 +1,5 @@
 /*
- * One segment: the .log file and its two indexes. Counted references: the log holds one, every
+ * One segment: the .log file and its indexes. Counted references: the log holds one, every
  * reader that works on the files outside the mutex holds another; the last one closes the files, so
  * that retention may remove a segment under a reader. The files have descriptors only on demand
  * (file_cache.h).
@@ -13,11 +13,14 @@
 #include <stdint.h>
 #include "batch/batch.h"
 #include "env/env.h"
+#include "log/batch_index.h"
 #include "log/checked.h"
 #include "log/file_cache.h"
 #include "log/index.h"
 #include "log/log.h"
 #include "log/txn_index.h"
+
+enum rw_adoption { RW_ADOPTION_POSSIBLE, RW_ADOPTION_RUNNING, RW_ADOPTION_FAILED };
 
 struct rw_segment {
     const struct rw_env *env;
@@ -26,6 +29,10 @@ struct rw_segment {
     struct rw_file_cache *files;
     struct rw_file *file;
     struct rw_index offsets, times;
+    struct rw_batch_index batches;
+    enum rw_adoption adoption;    /* [L] */
+    int64_t next_base;            /* [L] of the next segment, from the roll on; 0 before */
+    bool is_whole;                /* [L] no record is missing between its last batch and that */
     uint64_t size;                /* [L] bytes of whole batches: what readers may see */
     uint64_t synced;              /* [L] bytes known to be on disk */
     bool sealed;                  /* [L] no longer appended to; its indexes are synced with it */
@@ -48,7 +55,6 @@ struct rw_segment {
     bool is_swap;      /* read-only: the file is N.log.swap, and the index files are not its own */
     int64_t found_end; /* where the open found its last batch to end */
     struct rw_checked checked; /* [L] */
-    uint64_t corrected_epochs; /* [L] counts those written to the file */
     atomic_bool unsent;        /* see unsent.h */
     atomic_bool mending;       /* somebody makes the indexes again */
 
@@ -57,6 +63,13 @@ struct rw_segment {
     bool has_txn_file;           /* an intact one was found when the segment was opened */
     int64_t aborted_lost_from;   /* entries may be missing from here on; INT64_MAX: none are */
 };
+
+/* [L] The closing entry of a sealed segment whose last entry is `last`. */
+static inline struct rw_entry rw_segment_closing(const struct rw_segment *s,
+                                                 const struct rw_entry *last)
+{
+    return rw_entry_closing(s->size, s->is_whole ? s->next_base : rw_entry_end_offset(last));
+}
 
 /* Creates the files, replacing leftovers of the same name. */
 RW_MUST int rw_segment_create(const struct rw_log *log, int64_t base,
@@ -74,13 +87,12 @@ RW_MUST int rw_segment_create_cleaned(const struct rw_log *log, int64_t base,
                                       const struct rw_log_config *config,
                                       struct rw_segment **ret_segment);
 /* Opens N.log.swap, read-only. */
-RW_MUST int rw_segment_open_swap(const struct rw_log *log, int64_t base,
+RW_MUST int rw_segment_open_swap(struct rw_log *log, int64_t base,
                                  const struct rw_log_config *config,
                                  struct rw_segment **ret_segment);
-/* Opens the .log file; size = what the file has; of the indexes only `aborted` is loaded. */
-RW_MUST int rw_segment_open(const struct rw_log *log, int64_t base,
-                            const struct rw_log_config *config, bool read_only,
-                            struct rw_segment **ret_segment);
+/* Opens the .log file; size = what the file has; `aborted` and `batches` are loaded. */
+RW_MUST int rw_segment_open(struct rw_log *log, int64_t base, const struct rw_log_config *config,
+                            bool read_only, struct rw_segment **ret_segment);
 /* txn_files.c: reads the .txnindex file, if there is one. Damage sets aborted_lost_from. */
 RW_MUST int rw_segment_load_aborted(struct rw_segment *s, const char *dir, bool read_only);
 /* What has the name of the segment's .log file now. RW_E_NOT_FOUND: nothing. */
@@ -95,9 +107,8 @@ void rw_segment_unref(struct rw_segment *s);
 /* The files of an active segment stay open. Each is active when it is created or opened. [W] */
 RW_MUST int rw_segment_activate(struct rw_segment *s);
 void rw_segment_deactivate(struct rw_segment *s);
-/* Before its files lose their names. If anybody but the log holds it, the .log file stays readable.
- */
-void rw_segment_disown(struct rw_segment *s);
+/* Before its files lose their names. If anybody but the log holds it, the batches stay readable. */
+void rw_segment_disown(struct rw_log *log, struct rw_segment *s);
 
 /* Reads first_timestamp from the file unless it is known. [W] */
 void rw_segment_load_first_timestamp(struct rw_segment *s);
@@ -105,8 +116,6 @@ void rw_segment_load_first_timestamp(struct rw_segment *s);
  * missing or wrong, none is attached. Sets max_timestamp. `end`: first offset after the segment;
  * INT64_MAX: it is the last one. */
 bool rw_segment_load_indexes(struct rw_segment *s, bool read_only, int64_t end);
-/* The last entry of the time index file, without any check. It is zero if none can be read. */
-struct rw_time_entry rw_segment_stored_time_entry(struct rw_segment *s);
 /* Attaches new, empty index files (old ones are unlinked: who reads them has them open). A file
  * that can not be created is done without. */
 void rw_segment_new_indexes(struct rw_segment *s, const char *dir,
@@ -134,6 +143,9 @@ void rw_segment_note_end(struct rw_segment *s);
  * and retention and look-ups by time decide by it. */
 RW_MUST int rw_segment_sync_indexes(struct rw_segment *s);
 
+/* One that is not there is fine. */
+RW_MUST int rw_segment_remove_file(const struct rw_env *env, const char *dir, int64_t base,
+                                   const char *suffix);
 /* Renames the files of a segment to .deleted / unlinks those. */
 RW_MUST int rw_segment_rename_deleted(const struct rw_env *env, const char *dir, int64_t base);
 RW_MUST int rw_segment_unlink_deleted(const struct rw_env *env, const char *dir, int64_t base);

@@ -8,19 +8,11 @@
 #include "log/substitute.h"
 
 /* An open removes it, as every temporary file. */
-#define SUFFIX_DRAFT ".spliced" RW_SUFFIX_TMP
+#define SUFFIX_DRAFT RW_SUFFIX_SPLICED RW_SUFFIX_TMP
 
 static int64_t base_of(const struct rw_splice *splice)
 {
     return splice->is_tail ? splice->damage.from : splice->segment->base;
-}
-
-static uint64_t corrected_epochs(struct rw_log *log, const struct rw_segment *s)
-{
-    rw_log_lock(log);
-    const uint64_t n = s->corrected_epochs;
-    rw_log_unlock(log);
-    return n;
 }
 
 int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_splice **ret_splice)
@@ -37,7 +29,6 @@ int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_spli
     *splice = (struct rw_splice){.segment = s->segment,
                                  .from = s->at,
                                  .to = s->at + s->damage_bytes,
-                                 .corrected_epochs = corrected_epochs(log, s->segment),
                                  .damage = {s->offset, s->damage_below},
                                  .next = s->offset,
                                  .is_tail = is_tail,
@@ -51,21 +42,43 @@ int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_spli
     return RW_OK;
 }
 
-void rw_splice_make_atomic(struct rw_splice *splice)
+/* Adds the segment's entries in [from, to), for bytes that are copied to the end of the file. */
+static int copy_part(struct rw_log *log, struct rw_splice *splice, uint64_t from, uint64_t to)
 {
-    if (splice->is_tail)
-        splice->to = UINT64_MAX; /* nothing is copied from behind the damage */
-    splice->is_tail = false;
+    struct rw_segment *s = splice->segment;
+    struct rw_entry_cursor c;
+    uint64_t file_bytes = 0;
+    rw_entry_cursor_init(&c, log, s);
+    int rc = rw_entry_cursor_move(&c, from);
+    for (; !rc && c.has_next && c.next.at < to; rc = rw_entry_cursor_step(&c)) {
+        splice->last = c.next;
+        splice->last.at = (uint32_t)(c.next.at - from + splice->size);
+        rw_entry_add(&splice->entries, &splice->last);
+    }
+    /* The batches that a truncated file has lost stay corrupt. */
+    uint64_t at = splice->size;
+    splice->size += to - from;
+    if (!rc)
+        rc = s->file->ops->size(s->file, &file_bytes);
+    return rc ? rc
+              : rw_copy_bytes(s->file, from, to < file_bytes ? to : file_bytes, splice->file, &at);
 }
 
-static int write_bytes(struct rw_splice *splice, const void *p, size_t n)
+static int write_batches(struct rw_log *log, struct rw_splice *splice, const uint8_t *p, size_t n)
 {
+    struct rw_batch b;
     int rc = RW_OK;
     if (!splice->file) {
+        splice->last = rw_entry_origin(base_of(splice));
         rc = rw_vfs_open(splice->segment->env->vfs, splice->path,
                          RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC, &splice->file);
         if (!rc && !splice->is_tail)
-            rc = rw_copy_bytes(splice->segment->file, 0, splice->from, splice->file, &splice->size);
+            rc = copy_part(log, splice, 0, splice->from);
+    }
+    for (size_t at = 0; !rc && at < n && !(rc = rw_batch_decode(p + at, n - at, &b));
+         at += rw_batch_size(&b)) {
+        splice->last = rw_entry_of(&b, splice->size + at);
+        rw_entry_add(&splice->entries, &splice->last);
     }
     if (!rc)
         rc = rw_file_write_at(splice->file, splice->size, p, n);
@@ -78,7 +91,7 @@ static int add_empty(struct rw_log *log, struct rw_splice *splice, int64_t below
     struct rw_buf batches = {0};
     int rc = rw_substitute_empty(log, (struct rw_range){splice->next, below}, &batches);
     if (!rc)
-        rc = write_bytes(splice, batches.p, batches.n);
+        rc = write_batches(log, splice, batches.p, batches.n);
     rw_buf_deinit(&batches);
     splice->next = below;
     return rc;
@@ -109,7 +122,7 @@ static int add_batch(struct rw_log *log, struct rw_splice *splice, const struct 
                    : add_empty(log, splice, rw_min(below, splice->damage.below));
     splice->has_gaps |= b->base_offset > splice->next;
     splice->next = below;
-    return write_bytes(splice, bytes, rw_batch_size(b));
+    return write_batches(log, splice, bytes, rw_batch_size(b));
 }
 
 int rw_splice_add(struct rw_log *log, struct rw_splice *splice, struct rw_slice batches)
@@ -128,60 +141,61 @@ int rw_splice_add(struct rw_log *log, struct rw_splice *splice, struct rw_slice 
     return splice->next > before || splice->is_full ? RW_OK : RW_E_RANGE;
 }
 
+/* What a partial splice leaves out stays missing. */
+static void add_closing(struct rw_log *log, struct rw_splice *splice)
+{
+    rw_log_lock(log);
+    struct rw_entry closing = rw_segment_closing(splice->segment, &splice->last);
+    rw_log_unlock(log);
+    closing.at = (uint32_t)splice->size;
+    if (splice->next < splice->damage.below)
+        closing.offset = splice->next;
+    rw_entry_add(&splice->entries, &closing);
+}
+
 int rw_splice_finish(struct rw_log *log, struct rw_splice *splice)
 {
     const struct rw_segment *s = splice->segment;
-    uint64_t file_bytes;
+    uint64_t file_bytes, at;
     int rc = s->file->ops->size(s->file, &file_bytes);
     if (!rc && !splice->is_tail)
-        rc = rw_copy_bytes(s->file, splice->to, file_bytes, splice->file, &splice->size);
-    if (!rc && splice->size > INT32_MAX)
+        rc = copy_part(log, splice, splice->to, s->size);
+    add_closing(log, splice);
+    at = splice->size;
+    if (!rc && !splice->is_tail) /* an unreadable tail */
+        rc = rw_copy_bytes(s->file, s->size, file_bytes, splice->file, &at);
+    if (!rc && at > INT32_MAX)
         rc = RW_E_TOO_BIG;
     if (!rc)
         rc = splice->file->ops->sync_data(splice->file);
-    if (!rc && splice->loses_records && splice->from < file_bytes)
-        rc = rw_save_removed(log, s, splice->from, splice->is_tail ? file_bytes : splice->to);
-    return rc;
+    const uint64_t to = splice->is_tail || splice->to > file_bytes ? file_bytes : splice->to;
+    return rc || !splice->loses_records || splice->from >= to
+               ? rc
+               : rw_save_removed(log, s, splice->from, to);
 }
 
-static int remove_index(struct rw_log *log, int64_t base)
-{
-    struct rw_path path;
-    const int rc = rw_path_of(&path, log->dir, base, RW_SUFFIX_INDEX, NULL);
-    return rc ? rc : rw_file_remove(log->env, path.s);
-}
-
-static int cut_damaged_tail(const struct rw_splice *splice)
+/* The next open drops the entries of the offsets that the new segment has. */
+static int cut_damaged_tail(struct rw_log *log, const struct rw_splice *splice)
 {
     struct rw_file *f = splice->segment->file;
-    const int rc = f->ops->truncate(f, splice->from);
+    int rc = rw_segment_remove_file(log->env, log->dir, splice->segment->base, RW_SUFFIX_INDEX);
+    if (!rc)
+        rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
+    if (!rc)
+        rc = f->ops->truncate(f, splice->from);
     return rc ? rc : f->ops->sync_full(f);
 }
 
-/* Positions change, so the offset indexes go first. The next open rebuilds them. */
 int rw_splice_install(struct rw_log *log, const struct rw_splice *splice)
 {
-    struct rw_vfs *vfs = log->env->vfs;
-    struct rw_path path;
-    if (log->segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment ||
-        corrected_epochs(log, splice->segment) != splice->corrected_epochs)
+    if (log->segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment)
         return RW_E_AGAIN;
-    int rc = splice->has_gaps ? rw_log_admit_gaps_durably(log, splice->damage.below) : RW_OK;
+    int rc = splice->has_gaps ? rw_log_unmark_contiguous(log) : RW_OK;
     if (!rc) /* else a later tombstone would expire without taking the new batches' values along */
         rc = rw_log_compact_again(log, splice->damage.from);
-    if (!rc)
-        rc = remove_index(log, splice->segment->base);
-    if (!rc)
-        rc = remove_index(log, base_of(splice));
-    if (!rc)
-        rc = vfs->ops->sync_dir(vfs, log->dir);
     if (!rc && splice->is_tail)
-        rc = cut_damaged_tail(splice);
-    if (!rc)
-        rc = rw_path_of(&path, log->dir, base_of(splice), RW_SUFFIX_LOG, NULL);
-    if (!rc)
-        rc = vfs->ops->rename(vfs, splice->path, path.s);
-    return rc ? rc : vfs->ops->sync_dir(vfs, log->dir);
+        rc = cut_damaged_tail(log, splice);
+    return rc ? rc : rw_log_install_repaired(log, base_of(splice), splice->path, &splice->entries);
 }
 
 void rw_splice_free(struct rw_splice *splice)
@@ -193,6 +207,7 @@ void rw_splice_free(struct rw_splice *splice)
         (void)vfs->ops->unlink(vfs, splice->path);
     rw_file_close(splice->file);
     rw_segment_unref(splice->segment);
+    rw_buf_deinit(&splice->entries);
     rw_free(splice->path);
     rw_free(splice);
 }

@@ -48,6 +48,8 @@ struct rw_resume {
     bool has_file;
 };
 
+enum rw_cuts { RW_CUTS_NONE, RW_CUTS_KEPT, RW_CUTS_GIVEN_UP };
+
 struct rw_log {
     const struct rw_env *env;
     char *dir;
@@ -56,28 +58,30 @@ struct rw_log {
     bool read_only;
     bool is_served;     /* by a broker */
     bool is_standalone; /* see verdict.h */
-    bool stores_sync_points;
     bool resumes;
     bool has_recalled_all;          /* also the batches of producers that seemed silent */
     _Atomic bool is_recall_blocked; /* that search met corruption, and none was repaired since */
     bool has_lost_producers, awaits_producers; /* see tiered.h */
-    bool is_suspect;                           /* see rw_log_is_suspect() */
-    bool is_manifest_due;      /* a flush must store it even if all records are durable */
-    int64_t missing_below;     /* see rw_log_missing_below() */
-    bool may_checkpoint_lag;   /* see damage.h */
-    bool journal_has_unsealed; /* see verdict.h */
+    atomic_bool has_adopted;                   /* see damage.h */
+    bool had_entries;                          /* the open has found current batch indexes */
+    bool ignores_entries;                      /* read-only: they are outdated */
+    int64_t old_epochs_below; /* an earlier release's manifest has verified those of the cache */
+    bool is_manifest_due;     /* a flush must store it even if all records are durable */
+    int64_t missing_below;    /* see rw_log_missing_below() */
     atomic_bool is_replica;
     bool no_cut;            /* while opening */
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */
     uint64_t cut_bytes;     /* that opening removed */
     atomic_bool contiguous; /* no gaps between offsets: the mark is there. The writer's to set */
-    _Atomic int64_t gapless_from; /* nor within the segments from here on: see the manifest */
+    /* See cut_file.h. */
+    _Atomic enum rw_cuts cuts;
+    bool has_older_cut; /* the files have more than what this open has cut */
+    uint64_t bytes_at_open, bytes_to_restore;
 
     struct rw_mutex *mutex;
     struct rw_cond *flushed;
     struct rw_log_config config; /* [L] to change; the writer reads it freely */
 
-    struct rw_file *sync_point; /* with the token; NULL: not open */
     struct rw_file_cache *files;
     size_t idle_files_max;
     struct rw_segment **segments; /* [L] ascending; the last one is active; never empty */
@@ -90,9 +94,7 @@ struct rw_log {
     uint64_t dir_synced;      /* [L] ... and how many of them are durable */
     atomic_uint small_syncs;  /* [L] to change. In a row; see zeros_ahead.c */
     struct rw_epochs epochs;  /* [L] */
-    bool epochs_were_vouched; /* [L] then they stay true, though their file cannot be written */
-    bool epochs_busy;         /* [L] their file is being written ... */
-    int64_t epochs_writing;   /* [L] ... and this was `unsaved`; INT64_MAX: it is not */
+    bool are_epochs_unsynced; /* with the token: their file was written without a sync */
 
     struct rw_manifest manifest;           /* [L] */
     struct rw_manifest_file manifest_file; /* [L] */
@@ -151,6 +153,12 @@ static inline void rw_log_unlock(struct rw_log *log)
     log->env->sync->unlock(log->env->sync, log->mutex);
 }
 
+/* Like the coordinators' logs it keeps a reserve, but it has no resume point. */
+static inline bool rw_log_is_metadata(const struct rw_log *log)
+{
+    return !log->resumes && log->config.keep_reserved;
+}
+
 static inline struct rw_segment *rw_log_active(const struct rw_log *log)
 {
     return log->segments[log->segments_n - 1];
@@ -159,16 +167,13 @@ static inline struct rw_segment *rw_log_active(const struct rw_log *log)
 /*
  * The mark of a log without gaps between its offsets (an empty file): made with the log, durable
  * before its first record, gone before there can be a gap (a replica's log of compacted batches;
- * compaction). Logs that another program made do not have it. With it, a gap between segments is
- * what a crash left.
+ * compaction). Logs that another program made do not have it. Search relies on it, and so does the
+ * check of a batch that has no entry.
  */
 RW_MUST int rw_log_mark_contiguous(struct rw_log *log);
 RW_MUST int rw_log_unmark_contiguous(struct rw_log *log);
-/* The same before batches below this offset come to follow gaps, which are then taken neither for a
- * torn end nor for wrong offsets. The first is durable with the next flush. */
-RW_MUST int rw_log_admit_gaps(struct rw_log *log, int64_t below);
-RW_MUST int rw_log_admit_gaps_durably(struct rw_log *log, int64_t below);
-/* Before tombstones or markers below this offset may be gone (damage.h). Durable as gaps are. */
+/* Before tombstones or markers below this offset may be gone (damage.h). The next flush stores it.
+ */
 void rw_log_note_dropped(struct rw_log *log, int64_t below);
 bool rw_log_is_marked_contiguous(const struct rw_log *log);
 /* Up to where Kafka has compacted this partition; -1: not at all. Otherwise a mark does not count.
@@ -187,6 +192,8 @@ void rw_log_trim_epochs(struct rw_log *log);
 /* old_labels.c. While opening, after the manifest was loaded. */
 bool rw_is_old_label(const char *name);
 RW_MUST int rw_log_convert_old_labels(struct rw_log *log);
+/* Raises *synced to the stored point, if that is valid. */
+RW_MUST int rw_log_read_old_sync_point(const struct rw_log *log, int64_t *synced);
 
 /* damage.c. What lies below the log start is left out. */
 void rw_log_note_damage(struct rw_log *log, struct rw_range range);
@@ -197,65 +204,32 @@ void rw_log_widen_range(struct rw_log *log, struct rw_range *all, struct rw_rang
 /* Call this before corrupt batches are overwritten, because readers see the new bytes at once. */
 void rw_log_note_patch(struct rw_log *log, struct rw_range range);
 
-/* missing.c. Where the batches end that lie in the first `size` bytes of s, and below `below`. */
-RW_MUST int rw_log_batches_end(struct rw_log *log, struct rw_segment *s, uint64_t size,
-                               int64_t below, int64_t *ret_end);
-/* A segment is about to end where the gap begins, and the next to begin at its end. Syncs. */
-RW_MUST int rw_log_list_gap(struct rw_log *log, struct rw_range gap);
-/* They are no longer the log's, and neither are their gaps and damage. */
+/* missing.c. They are no longer the log's, and neither are their gaps and damage. */
 void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
-/* For the offsets behind a segment's last batch and before the next segment: are they lost? */
-bool rw_log_lacks(struct rw_log *log, struct rw_range between);
-/* While opening: notes what is missing as damage, and the gaps that nothing forbids as gaps.
- * must_confirm_gaps: as in verdict.h. */
+/* For the offsets between the segment's last batch and its end: are they lost? */
+bool rw_log_lacks(struct rw_log *log, const struct rw_segment *s, struct rw_range rest);
+/* While opening: notes what is missing as damage. must_confirm_gaps: as in verdict.h. */
 RW_MUST int rw_log_look_for_missing_segments(struct rw_log *log, bool must_confirm_gaps);
-/* While opening: logs these offsets as missing, and records them as corrupt. */
-void rw_log_report_missing(struct rw_log *log, struct rw_range range);
 
-/* read_check.c. Ends the range before a damaged batch, and corrects wrong epochs in the file.
- * RW_E_CORRUPT: nothing is left of it. `size` and `below` are the segment's. */
+/* read_check.c. Ends the range before a damaged batch. RW_E_CORRUPT: nothing is left of it. `size`
+ * and `below` are the segment's. */
 RW_MUST int rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size,
                                int64_t below, struct rw_log_range *range);
+/* The same without the CRCs. */
+RW_MUST int rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size,
+                                 int64_t below, struct rw_log_range *range);
 /* How many of these bytes that would read. */
 uint64_t rw_log_unchecked_bytes(struct rw_log *log, struct rw_segment *s, uint64_t from,
                                 uint64_t to);
 void rw_log_forget_checked(struct rw_log *log, struct rw_segment *s, uint64_t from, uint64_t to);
 
-/* torn.c. These four return 1 for yes, 0 for no, or the error of a failed read.
- * Does an intact batch follow the one at which the scan stands, without a gap? */
-RW_MUST int rw_scan_is_continued(const struct rw_scan *scan);
-/* Could that bad batch be a write that has not reached the disk as a whole? */
-RW_MUST int rw_scan_may_be_torn(const struct rw_scan *scan);
-/* The same of any batch in the stretch that the scan has skipped, from this position on. */
-RW_MUST int rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
-/* The same of the batch at this position of a file of this size. Its header may be corrupt. */
-RW_MUST int rw_segment_may_be_torn_at(struct rw_file *file, uint64_t file_size, uint64_t at);
-/* The batch at position `from`, which should begin at `offset`, is bad. 1: it is corrupt, and the
- * scan stands before the next intact one. 0: the segment ends at `from`. Otherwise an error. */
-RW_MUST int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint64_t from,
-                                   int64_t offset, int64_t synced);
-/* 1: the cache vouches for the epoch of some batch behind it, or in a later segment. 0: for none.
- * Otherwise a read has failed. */
-RW_MUST int rw_log_find_later_epoch(struct rw_log *log, const struct rw_scan *scan);
-
-/* headers.c. False: the epoch cache vouches for another epoch at that offset. */
-bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b);
-/* Writes that epoch over the one of the batch at which the scan stands. RW_E_IO. */
-RW_MUST int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s,
-                                 const struct rw_scan *scan);
-/* While opening, after the epochs were read from the batches because the file does not have the
- * checksum `crc`. A replica is suspect unless one of these two agrees with the batches. */
-RW_MUST int rw_log_check_read_epochs(struct rw_log *log, int64_t crc);
-/* While opening. Logs `why`, and notes durably that the replica must be copied again. */
-RW_MUST int rw_log_mark_suspect(struct rw_log *log, int64_t offset, const char *why);
-/* While opening. A replica is suspect unless its unverified checkpoint has the last batch's epoch.
- */
-RW_MUST int rw_log_check_last_epoch(struct rw_log *log);
-/* While opening. A replica is suspect unless the last batch of s continues the one before it. */
-RW_MUST int rw_log_check_last_offset(struct rw_log *log, const struct rw_segment *s);
-/* The cache vouches for this batch's epoch at its offset, so it is the one that the log has there.
- */
-bool rw_log_epoch_is_vouched(struct rw_log *log, const struct rw_batch *b);
+/* adopt.c. Reads the whole segment, and writes the entries that it lacks. `only_old`: unless it has
+ * been adopted before. On a full disk it does nothing. Any thread. */
+RW_MUST int rw_log_adopt(struct rw_log *log, struct rw_segment *s, bool only_old);
+/* Notes in the manifest which segments must have batch indexes. */
+void rw_log_note_adopted(struct rw_log *log);
+/* epochs_load.c. While opening: replaces the checkpoint's epochs in the cache. */
+RW_MUST int rw_log_load_epochs(struct rw_log *log);
 
 /* [W] Leaves the files as a clean close does. */
 RW_MUST int rw_log_settle(struct rw_log *log);
@@ -300,8 +274,6 @@ RW_MUST int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s);
  * offset, and `before` batches in front of it? [W] */
 bool rw_log_should_roll(const struct rw_log *log, size_t before, uint64_t n, int64_t now_ms,
                         int64_t max_timestamp, int64_t last_offset);
-/* Whether a roll would wait for a flush. [W] */
-bool rw_log_must_flush_to_roll(struct rw_log *log);
 /* Positions in the index are 31 bits wide: have n more bytes room in the active segment? [W] */
 bool rw_log_has_room(const struct rw_log *log, uint64_t n);
 /* Starts a segment at `base` (>= end). [W] */
@@ -320,29 +292,18 @@ static inline bool rw_log_is_synced_always(const struct rw_log *log)
 {
     return log->config.flush_messages == 1 || log->config.flush_ms == 0;
 }
-/* [L] Another program that opens the log does not know the broker's settings.
- *
- * Under a durable policy, recovery removes batches whose epoch the checkpoint lacks. A lazy policy
- * has acknowledged such batches, so a checkpoint that may lack epochs is marked as outdated. */
-static inline void rw_log_note_policy(struct rw_log *log, bool may_checkpoint_lack_epochs)
+/* [L] Recovery must know whether the stored high watermark may be ahead of the syncs. */
+static inline void rw_log_note_policy(struct rw_log *log)
 {
-    struct rw_manifest *m = &log->manifest;
-    if (!log->is_served || m->is_synced_always == rw_log_is_synced_always(log))
+    if (!log->is_served || log->manifest.is_synced_always == rw_log_is_synced_always(log))
         return;
-    m->is_synced_always = rw_log_is_synced_always(log);
-    if (m->is_synced_always && may_checkpoint_lack_epochs && m->epochs_crc != RW_NO_EPOCHS_CRC) {
-        m->outdated_epochs_crc = m->epochs_crc;
-        m->epochs_crc = RW_NO_EPOCHS_CRC;
-    }
+    log->manifest.is_synced_always = rw_log_is_synced_always(log);
     log->manifest_file.is_dirty = true;
 }
 /* Producer snapshot at `offset`, which must be the end. [W] */
 RW_MUST int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable);
-/* Loads the newest good snapshot and replays the batches after it. Leader epochs are assigned
- * from the batches at and above epochs_from; INT64_MAX: from none. The point serves as a snapshot.
- */
-RW_MUST int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
-                                  const struct rw_resume_point *point);
+/* Loads the newest good snapshot and replays the batches after it. The point serves as one. */
+RW_MUST int rw_log_load_producers(struct rw_log *log, const struct rw_resume_point *point);
 /* producers_recall.c: adds to what the snapshot told the batches before, as far as they are among
  * the last five of their producer and near. `below`: what it covers. RW_E_NOMEM. */
 RW_MUST int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now_ms);
@@ -350,9 +311,8 @@ RW_MUST int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now
 bool rw_log_recall_late(struct rw_log *log, int64_t producer_id);
 /* Removes snapshot files with keep_from <= offset < keep_to turned around: outside of the range. */
 RW_MUST int rw_log_drop_snapshots(struct rw_log *log, int64_t keep_from, int64_t keep_to);
-/* Writes leader-epoch-checkpoint when it changed and nobody else is doing so. Takes the mutex
- * itself. What could not be written holds rw_log_recovery_point() back. */
-RW_MUST int rw_log_write_epochs(struct rw_log *log);
+/* Writes leader-epoch-checkpoint if it has changed. The caller holds the token. */
+RW_MUST int rw_log_write_epochs(struct rw_log *log, bool durably);
 
 /* append.c: a replica's checked batches, which lie behind the end of the active segment and fit
  * into it, become part of the log. [W] */
@@ -415,9 +375,6 @@ RW_MUST int rw_resume_state(struct rw_log *log, const struct rw_resume_point *p)
 RW_MUST int rw_log_finish_truncate_batch(struct rw_log *log);
 /* recover.c: loads (and where needed and allowed repairs) all segments. */
 RW_MUST int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args);
-/* Scans batches and writes new index files. It ends at bad bytes that reach above the mark. */
-RW_MUST int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base,
-                                   int64_t mark);
 
 /* For a truncation: deletes all segments behind the first `keep`, the last one first, so that a
  * crash leaves a prefix. The caller holds the token. [W] */
@@ -438,8 +395,8 @@ struct rw_locate {
 };
 RW_MUST int rw_log_locate(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t below,
                           int64_t offset, struct rw_locate *ret_locate);
-/* A scan of the segment from `at` on that knows what its offsets must be. */
-void rw_log_scan(const struct rw_log *log, const struct rw_segment *s, uint64_t at, uint64_t size,
+/* A scan of the segment from `at` on that holds the batches against their entries. */
+void rw_log_scan(struct rw_log *log, struct rw_segment *s, uint64_t at, uint64_t size,
                  int64_t below, void *room, size_t chunk, struct rw_scan *ret_scan);
 /* Where the segments[i] ends: the base of the next one, or the end of the log. [L] or [W] */
 int64_t rw_log_segment_end(const struct rw_log *log, size_t i);
@@ -468,6 +425,11 @@ RW_MUST int rw_log_compact_again(struct rw_log *log, int64_t from);
 /* compact/swap.c: step 2 of a swap; steps 3 and 4, which may be repeated. */
 RW_MUST int rw_swap_commit(const struct rw_log *log, int64_t base);
 RW_MUST int rw_swap_complete(const struct rw_log *log, int64_t base, int64_t end);
+/* Durably renames N.batchindex.swap, unless that was done before, and then N.log<stage>. */
+RW_MUST int rw_log_install_files(const struct rw_log *log, int64_t base, const char *stage);
+/* Replaces or adds the segment N by a synced file, which these entries describe. */
+RW_MUST int rw_log_install_repaired(const struct rw_log *log, int64_t base, const char *path,
+                                    const struct rw_buf *entries);
 /* Changes the suffix behind N.log; NULL: none. */
 RW_MUST int rw_log_rename_segment(const struct rw_log *log, int64_t base, const char *old_suffix,
                                   const char *new_suffix);

@@ -97,6 +97,8 @@ int rw_save_removed(struct rw_log *log, const struct rw_segment *s, uint64_t fro
         rc = f->ops->size(f, &size);
     if (!rc)
         rc = rw_copy_bytes(s->file, from, to, f, &size);
+    if (rc == RW_E_SHORT) /* the file has lost the rest */
+        rc = RW_OK;
     if (!rc)
         rc = f->ops->sync_data(f);
     rw_file_close(f);

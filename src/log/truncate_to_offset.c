@@ -10,7 +10,6 @@
 
 #include "base/order.h"
 #include "log/checkpoint.h"
-#include "log/sync_point.h"
 #include "log/tail.h"
 
 enum { SCAN_BYTES = 64 << 10 };
@@ -43,6 +42,7 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_
     int rc = rw_segment_open(log, old->base, &log->config, false, &fresh);
     if (rc)
         return rc;
+    fresh->batches.is_complete = old->batches.is_complete;
     rc = fresh->file->ops->truncate(fresh->file, size);
     if (!rc)
         rc = fresh->file->ops->sync_full(fresh->file);
@@ -55,7 +55,7 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_
     /* Not more than before, although the file was synced just now: the segments that a flush looks
      * at are those from the first unsynced one on, and an earlier one may be unsynced still. */
     fresh->synced = old->synced < size ? old->synced : size;
-    rw_segment_disown(old);
+    rw_segment_disown(log, old);
     rc = copy_entries(log, old, fresh, size, point);
     if (rc) { /* half an index would be taken for whole later */
         rw_segment_unref(fresh);
@@ -98,8 +98,7 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
     log->undecided.below =
         log->manifest.replay_from < offset ? rw_min(log->undecided.below, offset) : 0;
     rw_log_unlock(log);
-    rw_log_note_number(log, &log->manifest.gaps_below,
-                       log->contiguous ? 0 : rw_min(log->manifest.gaps_below, offset));
+    rw_log_note_adopted(log);
     rw_log_note_number(log, &log->manifest.dropped_below,
                        rw_min(log->manifest.dropped_below, offset));
     rw_log_forget_offsets(log, (struct rw_range){offset, INT64_MAX});
@@ -107,12 +106,12 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
         rw_log_note_number(log, &log->manifest.replay_from, INT64_MAX);
     int rc = rw_log_drop_snapshots(log, 0, offset + 1);
     if (!rc)
-        rc = rw_log_load_producers(log, INT64_MAX, point);
+        rc = rw_log_load_producers(log, point);
     if (!rc)
         rc = rw_log_sync_manifest(log);
     if (rc)
         return rw_log_fail(log, rc, "reading what is left of a log that was cut", offset);
-    rc = rw_log_write_epochs(log);
+    rc = rw_log_write_epochs(log, true);
     if (rc)
         rw_diag(log->env->diag, RW_WARN, "log", "no epoch checkpoint after a truncation",
                 rw_kv_str("dir", log->dir), rw_kv_int("offset", offset), rw_kv_code("error", rc));
@@ -156,7 +155,7 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
     log->manifest.offloaded = (struct rw_offloaded){0};
     log->manifest.replay_from = INT64_MAX;
     log->manifest.gaps.n = log->manifest.damage.n = 0;
-    log->manifest.must_be_copied = log->is_suspect = false;
+    log->manifest.must_be_copied = false;
     log->manifest_file.is_dirty = true;
     rw_log_unlock(log);
     return rc ? rw_log_fail(log, rc, "starting a new first segment", offset)
@@ -166,46 +165,53 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
 /* What a segment has just below an offset. */
 enum predecessor { BATCH_OR_BASE, GAP, DAMAGE };
 
-static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t offset,
-                                       struct rw_locate *ret_last)
+static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t offset)
 {
     struct rw_segment *s = log->segments[i];
-    *ret_last = (struct rw_locate){.at = s->size};
-    if (!log->manifest_file.is_kept || offset == s->base)
+    struct rw_locate last;
+    if (offset == s->base)
         return BATCH_OR_BASE;
-    const int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset - 1, ret_last);
-    if (!rc && ret_last->at < s->size && rw_batch_last_offset(&ret_last->batch) == offset - 1)
+    const int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset - 1, &last);
+    if (!rc && last.at < s->size && rw_batch_last_offset(&last.batch) == offset - 1)
         return BATCH_OR_BASE;
-    return log->contiguous || rc == RW_E_CORRUPT ||
-                   rw_log_has_damage_in(log, (struct rw_range){offset - 1, offset})
+    return rc == RW_E_CORRUPT || rw_log_has_damage_in(log, (struct rw_range){offset - 1, offset})
                ? DAMAGE
                : GAP;
 }
 
-/* The segment will end at `size`, before the next one begins, and that is no loss. */
-static int list_gap(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t offset)
+/* The first batch that ends at or after the offset, even a corrupt one if it has an entry. The
+ * segment is cut directly after the batch before it, so that no stray bytes remain. */
+static int find_cut(struct rw_log *log, size_t i, int64_t offset, struct rw_entry *ret_first)
 {
-    int64_t end;
-    int rc = rw_log_batches_end(log, s, size, offset, &end);
-    if (!rc)
-        rc = rw_log_admit_gaps(log, offset);
-    return rc ? rc : rw_log_list_gap(log, (struct rw_range){end, offset});
+    struct rw_segment *s = log->segments[i];
+    struct rw_entry_cursor c;
+    struct rw_locate found;
+    rw_entry_cursor_init(&c, log, s);
+    int rc = rw_entry_cursor_seek(&c, RW_BY_LAST_OFFSET, offset);
+    *ret_first = (struct rw_entry){.offset = offset, .at = (uint32_t)rw_entry_end_at(&c.before)};
+    if (rc || rw_entry_end_offset(&c.before) == offset)
+        return rc;
+    if (c.has_next && (c.next.at == ret_first->at || c.next.offset <= offset)) {
+        *ret_first = c.next;
+        return RW_OK;
+    }
+    rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset, &found);
+    ret_first->at = (uint32_t)found.at;
+    if (!rc && found.at < s->size)
+        ret_first->offset = found.batch.base_offset;
+    return rc;
 }
 
-/* A partial repair can leave stray bytes between the last batch that stays and the cut at `at`.
- * Returns where they begin. No later repair would remove them, because they stand for no offset. */
-static uint64_t before_stray_bytes(struct rw_segment *s, const struct rw_locate *last, uint64_t at)
+/* The entries go first. Those that stay are written, because the segment is opened anew. */
+static int cut_entries(struct rw_log *log, struct rw_segment *s, uint64_t at)
 {
-    if (last->at >= at || last->at + rw_batch_size(&last->batch) >= at)
-        return at;
-    struct rw_scan scan;
-    const uint8_t *bytes;
-    bool skipped = false;
-    rw_scan_init(&scan, s->file, last->at, at, NULL, SCAN_BYTES);
-    const bool is_intact = rw_scan_next_intact(&scan, &bytes, &skipped) == 1 && !skipped;
-    const bool is_last = is_intact && rw_scan_next_intact(&scan, &bytes, &skipped) == 0;
-    rw_scan_deinit(&scan);
-    return is_last ? last->at + rw_batch_size(&last->batch) : at;
+    rw_log_lock(log);
+    s->next_base = 0;
+    rw_log_unlock(log);
+    int rc = rw_batch_index_cut(log, s, at);
+    if (!rc)
+        rc = rw_batch_index_sync(log, s);
+    return rc ? rw_log_fail(log, rc, "cutting a batch index", s->base) : RW_OK;
 }
 
 static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
@@ -214,19 +220,14 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
         return restart_at(log, offset, point);
     size_t i = rw_log_segment_at(log, offset);
     struct rw_segment *s = log->segments[i];
-    struct rw_locate at;
-    int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset, &at);
+    struct rw_entry first;
+    int rc = rw_log_adopt(log, s, true);
+    if (!rc)
+        rc = find_cut(log, i, offset, &first);
+    const enum predecessor predecessor = predecessor_of(log, i, offset);
     /* Inside of a batch: the batch goes as a whole, and the log goes on behind the gap. */
-    if (!rc && at.at < s->size && at.batch.base_offset < offset)
+    if (!rc && (first.offset < offset || predecessor == GAP))
         rc = rw_log_unmark_contiguous(log);
-    if (rc)
-        return rc;
-    struct rw_locate last;
-    const enum predecessor predecessor = predecessor_of(log, i, offset, &last);
-    if (predecessor == BATCH_OR_BASE)
-        at.at = before_stray_bytes(s, &last, at.at);
-    if (predecessor == GAP)
-        rc = list_gap(log, s, at.at, offset);
     if (!rc)
         rc = rw_segment_activate(s);
     if (rc)
@@ -238,16 +239,18 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
      * it. */
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
+    if (rc)
+        return log->segments_n < before ? rw_log_fail(log, rc, "truncating", offset) : rc;
+    rc = cut_entries(log, s, first.at);
     /* An unreadable tail stays as long as it may hold records below the offset. */
-    if (!rc && (at.at < s->size || (s->keep_tail && predecessor != DAMAGE)))
-        rc = shorten(log, i, at.at, point);
+    if (!rc && (first.at < s->size || (s->keep_tail && predecessor != DAMAGE)))
+        rc = shorten(log, i, first.at, point);
     rw_log_lock(log);
     rw_log_active(log)->sealed = false;
     rw_log_unlock(log);
     /* Half of it is done: what were appended now would come behind a gap. */
-    if (rc && log->segments_n < before)
-        return rw_log_fail(log, rc, "truncating", offset);
-    return rc ? rc : reload_after_truncation(log, offset, point);
+    return rc ? rw_log_fail(log, rc, "truncating", offset)
+              : reload_after_truncation(log, offset, point);
 }
 
 static int with_token(struct rw_log *log, int64_t offset,
@@ -267,8 +270,6 @@ static int with_token(struct rw_log *log, int64_t offset,
     rw_log_take_token(log);
     rw_log_unlock(log);
     int rc = rw_log_forget_compacted(log, offset);
-    if (!rc && offset < atomic_load(&log->end))
-        rc = rw_sync_point_clear(log);
     if (!rc)
         rc = rw_resume_find(log, act == restart_at ? 0 : offset, &point);
     if (!rc)
@@ -286,7 +287,7 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
     rw_log_lock(log);
     truncate_epochs(log, offset);
     rw_log_unlock(log);
-    return rw_log_write_epochs(log);
+    return rw_log_write_epochs(log, true);
 }
 
 /* Only the name of a new segment can tell the next open of an end that lies behind the last batch.
@@ -294,8 +295,7 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
  * Until then it can append behind a gap, but a batch behind missing ones would be unreadable. */
 static int begin_segment_at_end(struct rw_log *log, int64_t end)
 {
-    struct rw_locate last;
-    const enum predecessor predecessor = predecessor_of(log, log->segments_n - 1, end, &last);
+    const enum predecessor predecessor = predecessor_of(log, log->segments_n - 1, end);
     if (predecessor == BATCH_OR_BASE)
         return RW_OK;
     int rc = rw_log_roll_with_reserve(log, end);

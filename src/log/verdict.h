@@ -1,20 +1,21 @@
 /*
- * Decides what recovery may believe. evidence.c reads a log's directory, the functions here judge
- * what it found, and recover.c applies the result. Pure.
+ * Decides what recovery may believe. Pure. evidence.c reads a log's directory and walk.c its
+ * batches, the functions here judge what they found, and recover.c and walk.c apply the result.
  *
- * Missing or corrupt evidence means "unknown". It never justifies removing records, and a replica
- * does not present what is unknown as fact.
+ * The synced mark is the highest of the last synced entry, the recovery point, the resume point,
+ * the recorded corruption and, if every acknowledgement was durable, the stored high watermark.
+ * Every log uses this table. It never asks why bytes are invalid.
  *
- *   manifest                   epoch checkpoint                leader epochs
- *   has a checksum             matches                         VERIFIED
- *   has a checksum             has one more entry              VERIFIED, if both slots are intact
- *   says that there is none    missing                         VERIFIED, if both slots are intact
- *   has a checksum             anything else                   UNKNOWN
- *   has an outdated checksum   does not match it               UNKNOWN
- *   corrupt                    any                             UNKNOWN
- *   missing, in a replica      missing or corrupt              UNKNOWN
- *   missing, in a replica      readable                        UNKNOWN, unless it may be Kafka's
- *   otherwise                  any                             UNCHECKED
+ *   entry   batch                            below the mark         at or above it
+ *   valid   equal, with a correct CRC        KEEP                   KEEP
+ *   valid   only its header differs          the same, after scan.c has restored the header
+ *   valid   intact, but with another CRC     REWRITTEN              REWRITTEN
+ *   valid   anything else, or missing        CORRUPT                END
+ *   none    follows from its predecessor     INDEX                  INDEX
+ *   none    a break in old data, or one      INDEX                  INDEX
+ *           that the checkpoint confirms
+ *   none    another break that ascends       ADOPT                  END
+ *   none    anything else                    SEARCH                 END
  *
  * Offsets between the log start offset and the first segment were either deleted or lost:
  *
@@ -29,49 +30,32 @@
 
 #include "log/manifest.h"
 
-/* The manifest's epochs_crc until the checkpoint is first written: the CRC of no bytes. */
-#define RW_NO_EPOCHS_FILE_CRC 0
-
 enum rw_file_state { RW_FILE_MISSING, RW_FILE_CORRUPT, RW_FILE_READABLE };
 
 struct rw_log_evidence {
     /* From the caller; see struct rw_log_open_args. */
-    bool read_only, is_served, is_replica, is_synced_always, is_compacted, is_untiered;
+    bool is_served, is_replica, is_compacted, is_untiered;
     int64_t start, synced, committed;
 
-    int64_t sync_point;            /* see sync_point.h; 0: there is no valid one */
     int64_t first_base, last_base; /* of the segments; -1: there are none */
     bool is_empty;                 /* examined only without a readable manifest */
-    bool is_contiguous, has_own_files, has_old_labels, has_lock_file;
+    bool has_own_files, has_old_labels, has_lock_file;
 
     enum rw_file_state manifest_state;
     const struct rw_manifest *manifest; /* with the facts from old labels */
-    bool has_bad_slot;                  /* so a readable manifest may be the older version */
     bool was_synced_always;             /* according to a readable manifest */
 
-    enum rw_file_state epochs_state;
-    int64_t epochs_crc;
-    int64_t previous_epochs_crc; /* without the last entry; RW_NO_EPOCHS_CRC: none would remain */
-    int64_t first_epoch_start;   /* INT64_MAX: there is no entry */
-};
-
-enum rw_epochs_verdict {
-    RW_EPOCHS_VERIFIED,  /* the checkpoint overrules the batches */
-    RW_EPOCHS_UNCHECKED, /* no current checksum; a readable checkpoint is used as it is */
-    RW_EPOCHS_UNKNOWN    /* they are read from the batches, and need confirmation (headers.c) */
+    int64_t epochs_crc;        /* of the epoch checkpoint; RW_NO_EPOCHS_CRC: it cannot be read */
+    int64_t first_epoch_start; /* INT64_MAX: it has no entry */
 };
 
 struct rw_recovery_verdict {
     int64_t synced; /* no intact batch below this offset is removed */
-    enum rw_epochs_verdict epochs;
-    int64_t first, sealed_below, epochs_crc; /* new values for the manifest */
-    bool must_confirm_epochs; /* those read from batches, by the checkpoint or its checksum */
-    bool may_checkpoint_lag;  /* a full disk removes the manifest, and leaves the old checkpoint */
-    bool must_confirm_end;    /* nothing is left to tell a final gap from a corrupt base offset */
-    bool must_bound_end;      /* the lost segment at sealed_below limits the offsets before it */
-    bool must_have_all_segments;
+    int64_t first;  /* the new value for the manifest */
+    /* Another program or an earlier release has written the log last, and ignored its entries. */
+    bool are_entries_outdated;
+    bool is_checkpoint_verified, is_checkpoint_refuted; /* by an earlier release's manifest */
     bool must_confirm_gaps; /* nothing is left to tell a gap between segments from lost records */
-    bool journal_has_unsealed; /* it has all acknowledged records of segments after sealed_below */
     bool is_start_unknown;
     bool is_manifest_lost; /* of a broker's log; the operator is told */
     bool is_standalone;    /* a log of the library: no journal or replica can restore what is cut */
@@ -79,40 +63,25 @@ struct rw_recovery_verdict {
 
 struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *evidence);
 
-/* Of a batch whose header can be decoded but whose CRC is wrong. */
 struct rw_batch_evidence {
-    int64_t claimed_end;  /* by its last offset delta */
-    int64_t known_end;    /* a batch is known to end there */
-    int64_t next_offset;  /* in the header that its length leads to; -1: there is none */
-    int64_t synced;       /* the synced mark */
-    bool count_agrees;    /* its record count gives the same end */
-    bool is_last;         /* its length leads to the end of the file */
-    bool is_next_intact;  /* the next batch has a correct CRC */
-    bool may_be_unsynced; /* a crash can have interrupted its write */
+    bool has_entry;
+    bool is_below_mark;  /* by its entry, or else by the end of the batch before it */
+    bool is_intact;      /* it equals its entry or else ascends, and has a correct CRC */
+    bool is_other_batch; /* it is intact by itself, but not the entry's */
+    /* Of an intact batch without an entry: */
+    bool is_break, ends_below_mark;
+    bool is_old;           /* its segment is still to be adopted */
+    bool is_in_checkpoint; /* it follows no gap, and the epoch checkpoint has its epoch */
 };
 
-/* True: other evidence confirms its size and offsets, so it stays as one corrupt batch. False: its
- * header counts for nothing, and it is handled like any bytes that cannot be decoded. */
-bool rw_verdict_keeps_batch(const struct rw_batch_evidence *evidence);
-
-/* Of bad bytes that an intact batch follows. */
-struct rw_stretch_evidence {
-    int64_t offset; /* that was expected there */
-    int64_t synced; /* the synced mark */
-    bool is_standalone;
-    bool may_be_torn; /* a sector may not have been written (torn.c) */
+enum rw_batch_verdict {
+    RW_BATCH_KEEP,
+    RW_BATCH_INDEX,     /* keep it, and write its entry */
+    RW_BATCH_ADOPT,     /* the same, and report that nothing confirms its header */
+    RW_BATCH_REWRITTEN, /* by another program: the entries are dropped from here on */
+    RW_BATCH_CORRUPT,   /* its offsets are never reused; go on at the next entry */
+    RW_BATCH_SEARCH,    /* corrupt up to the next entry; without one, search the bytes */
+    RW_BATCH_END        /* the log ends here */
 };
 
-/* True: they are corruption, and the log continues after them. False: the log ends before them. */
-bool rw_verdict_keeps_stretch(const struct rw_stretch_evidence *evidence);
-
-/* Of the batch above the synced mark at which recovery truncates a log. */
-struct rw_truncation_evidence {
-    bool is_epoch_denied; /* it is intact, but the epoch checkpoint lacks its epoch */
-    int32_t epoch;        /* that one */
-    int64_t epochs_below; /* see struct rw_log_open_args */
-    bool may_be_torn;     /* a sector may not have been written (torn.c) */
-};
-
-/* True: a crash alone does not explain it, so it and later batches may have been acknowledged. */
-bool rw_verdict_is_loss(const struct rw_truncation_evidence *evidence);
+enum rw_batch_verdict rw_verdict_of_batch(const struct rw_batch_evidence *evidence);

@@ -18,6 +18,7 @@ struct check {
     struct rw_records records;
     int64_t next; /* behind the last batch */
     int64_t end;  /* where the segment ends */
+    bool is_last;
     uint64_t size;
     uint64_t trimmed; /* corruption before this position does not count */
 };
@@ -96,10 +97,10 @@ static int check_batch(struct check *c, struct rw_scan *scan)
 /* Corrupt batches at the end of a segment do not count toward its size. */
 static bool has_corrupt_tail(const struct check *c)
 {
-    return c->next < c->end &&
-           (c->end == atomic_load(&c->log->corrupt_end) ||
-            (c->log->is_standalone &&
-             rw_log_has_damage_in(c->log, (struct rw_range){c->end - 1, c->end})));
+    if (c->is_last && c->next < atomic_load(&c->log->corrupt_end))
+        return true;
+    return c->next < c->end && c->log->is_standalone &&
+           rw_log_has_damage_in(c->log, (struct rw_range){c->end - 1, c->end});
 }
 
 static int check_log(struct check *c)
@@ -140,7 +141,7 @@ static int check_log(struct check *c)
     if (has_corrupt_tail(c))
         damage(c, RW_SUFFIX_LOG, c->size, c->next, RW_E_CORRUPT,
                "the last batches of this segment are corrupt or missing");
-    else if (rw_log_lacks(c->log, (struct rw_range){c->next, c->end}))
+    else if (rw_log_lacks(c->log, c->s, (struct rw_range){c->next, c->end}))
         damage(c, RW_SUFFIX_LOG, c->size, c->next, RW_E_CORRUPT,
                "batches between this segment and the next are missing");
     return rc;
@@ -232,6 +233,7 @@ int rw_log_verify(struct rw_log *log, struct rw_log_verify *v)
         if (!s)
             break;
         c.next = s->base;
+        c.is_last = last;
         rc = find_trimmed(&c);
         rw_log_lock(log);
         struct rw_index_view offsets = rw_index_view(&s->offsets), times = rw_index_view(&s->times);

@@ -41,12 +41,27 @@ static int write_segment(const struct rw_log *log, const struct rw_segment *s)
     return rc;
 }
 
+static int write_entries(const struct rw_log *log, const struct rw_segment *s)
+{
+    struct rw_path path;
+    struct rw_file *f = NULL;
+    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_BATCHINDEX, NULL);
+    if (rc == RW_OK)
+        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE, &f);
+    if (rc == RW_OK && (rc = copy_in_place(f, 0, UINT64_MAX)) == RW_OK)
+        rc = f->ops->sync_data(f);
+    rw_file_close(f);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
 int rw_log_write_again(struct rw_log *log)
 {
     int rc = RW_OK;
     for (size_t i = 0; rc == RW_OK && i < log->segments_n; i++) {
         const struct rw_segment *s = log->segments[i];
-        if (s->synced < s->size || s == rw_log_active(log))
+        if (s->synced < s->size)
+            rc = write_entries(log, s);
+        if (rc == RW_OK && (s->synced < s->size || s == rw_log_active(log)))
             rc = write_segment(log, s);
     }
     return rc;

@@ -18,10 +18,9 @@
 #include "metalog/stored_log.h"
 #include "metalog/wrong_bit.h"
 #include "log/checkpoint.h"
+#include "log/entry.h"
 #include "log/epochs.h"
-#include "log/scan.h"
-
-enum { SCAN_BYTES = 64 << 10 };
+#include "log/path.h"
 
 struct walk {
     const struct rw_env *env;
@@ -30,7 +29,9 @@ struct walk {
     struct rw_remains *remains;
     int64_t *bases; /* of the segments */
     size_t n_bases, cap_bases;
-    int64_t known_end; /* a batch of the segment that is being read ends there */
+    /* Of the segment that is being read. */
+    struct rw_buf entries;
+    int64_t known_end; /* a batch ends there */
 };
 
 /* Past the page cache, which may hide what has happened to the disk. */
@@ -122,39 +123,77 @@ static int see_name(void *arg, const char *name)
     return RW_OK;
 }
 
-/* Moves *at past corruption, to the next batch whose offset is confirmed, or to the end. */
-static int skip_damage(const struct walk *w, const char *path, const struct rw_buf *bytes,
-                       int64_t base, size_t *at, struct rw_batch *ret_batch)
+/* Moves *slot past the next valid entry whose batch lies within the segment's bytes. */
+static bool next_entry(const struct walk *w, const struct rw_buf *bytes, size_t *slot,
+                       struct rw_entry *ret_entry)
 {
-    struct rw_file *file = NULL;
-    struct rw_scan scan;
-    int rc = rw_vfs_open(w->env->vfs, path, RW_OPEN_READ, &file);
-    if (rc)
-        return rc;
-    rw_scan_init(&scan, file, *at, bytes->n, NULL, SCAN_BYTES);
-    rw_scan_expect(&scan, base, INT64_MAX, true);
-    scan.known_end = w->known_end;
-    rc = rw_scan_resync(&scan);
-    /* The file of a running node may have changed since it was loaded. */
-    const bool is_found =
-        rc == 1 && rw_batch_check(bytes->p + scan.next, bytes->n - scan.next, ret_batch) == RW_OK;
-    *at = is_found ? (size_t)scan.next : bytes->n;
-    rw_scan_deinit(&scan);
-    rw_file_close(file);
-    return rc < 0 ? rc : RW_OK;
+    while (*slot < w->entries.n / RW_ENTRY_BYTES)
+        if (rw_entry_decode(w->entries.p + (*slot)++ * RW_ENTRY_BYTES, ret_entry) &&
+            ret_entry->length > 0 && rw_entry_end_at(ret_entry) <= bytes->n)
+            return true;
+    return false;
 }
 
-static int read_segment(const struct walk *w, int64_t base, struct rw_buf *bytes)
+/* Opening the log restores the same headers in the file. */
+static int load_segment(struct walk *w, int64_t base, struct rw_buf *bytes)
 {
     struct rw_path path;
-    struct rw_batch b;
-    int rc = rw_path_of(&path, w->dir.s, base, RW_SUFFIX_LOG, NULL);
+    struct rw_entry e;
+    int rc = rw_path_of(&path, w->dir.s, base, RW_SUFFIX_BATCHINDEX, NULL);
+    if (rc == RW_OK && (rc = load_file(w->env, path.s, &w->entries)) == RW_E_NOT_FOUND)
+        rc = RW_OK;
+    if (rc == RW_OK)
+        rc = rw_path_of(&path, w->dir.s, base, RW_SUFFIX_LOG, NULL);
     if (rc == RW_OK)
         rc = load_file(w->env, path.s, bytes);
+    for (size_t slot = 0; rc == RW_OK && next_entry(w, bytes, &slot, &e);)
+        if (!rw_entry_equals_header(&e, bytes->p + e.at))
+            (void)rw_entry_restore_header(&e, bytes->p + e.at);
+    return rc;
+}
+
+/* The log has no gaps, so the header after a batch confirms its offset. */
+static bool is_confirmed(const struct walk *w, const struct rw_buf *bytes, size_t at,
+                         const struct rw_batch *b)
+{
+    const size_t end = at + rw_batch_size(b);
+    const int64_t next = rw_batch_last_offset(b) + 1;
+    return next == w->known_end || (end + RW_BATCH_HEADER_SIZE <= bytes->n &&
+                                    (int64_t)rw_load_be64(bytes->p + end) == next);
+}
+
+/* Where the next intact batch begins after the corrupt one at `at`, which should have `base`. The
+ * bytes are searched only beyond the entries. */
+static size_t skip_damage(const struct walk *w, const struct rw_buf *bytes, size_t at, int64_t base,
+                          struct rw_batch *ret_batch)
+{
+    struct rw_entry e, last = rw_entry_origin(-1);
+    for (size_t slot = 0, from = at; next_entry(w, bytes, &slot, &e);) {
+        if (e.at < from)
+            continue;
+        if (e.at > from && rw_entry_equals_header(&e, bytes->p + e.at) &&
+            rw_batch_check(bytes->p + e.at, bytes->n - e.at, ret_batch) == RW_OK)
+            return e.at;
+        at = rw_entry_end_at(&e) - 1;
+        last = e;
+    }
+    while (++at < bytes->n)
+        if (rw_batch_check(bytes->p + at, bytes->n - at, ret_batch) == RW_OK &&
+            ret_batch->base_offset > base &&
+            ((at == rw_entry_end_at(&last) &&
+              ret_batch->base_offset == rw_entry_end_offset(&last)) ||
+             is_confirmed(w, bytes, at, ret_batch)))
+            break;
+    return at;
+}
+
+static int read_segment(struct walk *w, int64_t base, struct rw_buf *bytes)
+{
+    struct rw_batch b;
+    int rc = load_segment(w, base, bytes);
     for (size_t at = 0; rc == RW_OK && at < bytes->n; at += rw_batch_size(&b)) {
-        if (!has_batch(w, bytes, at, base, &b))
-            rc = skip_damage(w, path.s, bytes, base, &at, &b);
-        if (rc || at == bytes->n)
+        if (!has_batch(w, bytes, at, base, &b) &&
+            (at = skip_damage(w, bytes, at, base, &b)) == bytes->n)
             break;
         rc = rw_remains_add(w->remains, bytes->p + at, &b);
         base = rw_batch_last_offset(&b) + 1;
@@ -175,6 +214,7 @@ static int read_segments(struct walk *w, int64_t synced)
         rc = read_segment(w, w->bases[i], &bytes);
     }
     rw_buf_deinit(&bytes);
+    rw_buf_deinit(&w->entries);
     return rc;
 }
 
@@ -226,11 +266,11 @@ static void read_epochs(const struct walk *w, const struct rw_quorum_state *stat
     const bool is_read = rw_path_join(&path, w->dir.s, RW_EPOCHS_NAME, NULL) == RW_OK &&
                          rw_file_load(w->env, path.s, &text) == RW_OK &&
                          rw_epochs_parse(&epochs, (const char *)text.p, text.n) == RW_OK;
-    r->has_stale_epochs =
+    const bool is_stale =
         is_read && r->n > 0 && rw_epochs_latest(&epochs) < rw_remains_last(r).epoch;
-    r->is_last_epoch_unknown = r->has_stale_epochs && state->is_damaged;
+    r->is_last_epoch_unknown = is_stale && state->is_damaged;
     r->checkpoint_epoch = rw_epochs_latest(&epochs);
-    if (is_read && !r->has_stale_epochs)
+    if (is_read && !is_stale)
         correct_epochs(&epochs, r);
     if (is_read && !rw_remains_are_whole(r) && epochs.n > 1 && fit_all_batches(&epochs, r))
         r->epoch_ends = rw_alloc_array(epochs.n, sizeof(*r->epoch_ends));

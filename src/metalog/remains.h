@@ -28,8 +28,7 @@ struct rw_remains {
     /* Where epochs ended, as far as that is known also of batches that are gone. */
     struct rw_raft_mark *epoch_ends;
     size_t n_epoch_ends;
-    bool has_stale_epochs; /* the checkpoint lacks the last one, as a full disk leaves it */
-    /* With a corrupt quorum-state as well, the last epoch may be corrupt. It is at least this. */
+    /* Neither quorum-state nor the checkpoint confirms the last epoch. It is at least this. */
     bool is_last_epoch_unknown;
     int32_t checkpoint_epoch;
     int corrected; /* batches with a single bit flip */

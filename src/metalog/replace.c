@@ -10,6 +10,7 @@
 #include "metalog/snapshot_file.h"
 #include "metalog/stored_log.h"
 #include "log/checkpoint.h"
+#include "log/entry.h"
 #include "log/epochs.h"
 
 struct places {
@@ -54,19 +55,41 @@ static int write_epoch_checkpoint(const struct rw_env *env, const char *dir,
     struct rw_path path;
     rw_epochs_init(&epochs);
     int rc = rw_path_join(&path, dir, RW_EPOCHS_NAME, NULL);
-    for (size_t i = 0; i < whole->n && rc == RW_OK; i++)
+    bool ascend = true;
+    for (size_t i = 0; i < whole->n && rc == RW_OK; i++) {
+        ascend &= whole->rows[i].mark.epoch >= rw_epochs_latest(&epochs);
         if ((rc = rw_epochs_reserve(&epochs, 1)) == RW_OK)
             rw_epochs_assign(&epochs, whole->rows[i].mark.epoch, whole->rows[i].base);
+    }
     rw_epochs_format(&epochs, &text);
-    if (rc == RW_OK && !epochs.went_back)
+    if (rc == RW_OK && ascend)
         rc = text.failed ? RW_E_NOMEM : rw_file_replace(env, path.s, text.p, text.n, true);
     rw_buf_deinit(&text);
     rw_epochs_deinit(&epochs);
     return rc;
 }
 
+static int write_batch_index(const struct rw_env *env, const char *dir,
+                             const struct rw_remains *whole)
+{
+    struct rw_buf entries = {0};
+    struct rw_path path;
+    struct rw_batch b;
+    int rc = rw_path_of(&path, dir, whole->snapshot.end, RW_SUFFIX_BATCHINDEX, NULL);
+    for (const struct rw_remains_row *row = whole->rows; !rc && row < whole->rows + whole->n;
+         row++) {
+        rc = rw_batch_decode(whole->batches.p + row->at, row->size, &b);
+        const struct rw_entry e = rc ? (struct rw_entry){0} : rw_entry_of(&b, row->at);
+        rw_entry_add(&entries, &e);
+    }
+    if (rc == RW_OK)
+        rc = entries.failed ? RW_E_NOMEM : rw_file_replace(env, path.s, entries.p, entries.n, true);
+    rw_buf_deinit(&entries);
+    return rc;
+}
+
 /* The state comes first, so that its mark shows an incomplete directory for what it is. The next
- * open of the log makes the indexes. */
+ * open of the log makes the other indexes. */
 static int write_log(const struct rw_env *env, const char *dir, const struct rw_remains *whole,
                      const struct rw_quorum_state *state)
 {
@@ -79,6 +102,8 @@ static int write_log(const struct rw_env *env, const char *dir, const struct rw_
                                rw_slice(whole->snapshot_bytes.p, whole->snapshot_bytes.n));
     if (rc == RW_OK)
         rc = write_epoch_checkpoint(env, dir, whole);
+    if (rc == RW_OK)
+        rc = write_batch_index(env, dir, whole);
     if (rc == RW_OK)
         rc = rw_path_of(&segment, dir, whole->snapshot.end, RW_SUFFIX_LOG, NULL);
     return rc ? rc : rw_file_replace(env, segment.s, whole->batches.p, whole->batches.n, true);

@@ -2,8 +2,7 @@
  * A fetch by which another replica repairs its damage (replica/repair_fetch.c). Any replica answers
  * it, also with records that it does not know to be committed: the asker takes only those that have
  * the leader epoch of its own. `from_offset` is the rw_log_dropped_below() of the copy that was
- * read. An asker that sets `known_end` has found no other copy, and takes it as the confirmation of
- * a former copy's batch that ends there.
+ * read.
  */
 #include "broker/api/fetch.h"
 #include "log/damage.h"
@@ -14,7 +13,7 @@ struct repair_fetch {
     struct rw_fan_item base;
     struct rw_fan fan;
     struct rw_fetch_response_partition row;
-    int64_t offset, known_end;
+    int64_t offset;
     size_t max_bytes;
     bool has_former;
     struct rw_log_range range;
@@ -44,7 +43,7 @@ static void read_batches(struct rw_fan *fan, struct rw_fan_item *item)
 {
     struct repair_fetch *f = repair_fetch_of(item);
     struct rw_log *log = item->partition->log;
-    struct rw_former_read former;
+    int64_t former_dropped_below = 0;
     (void)fan;
     int rc = f->offset < rw_log_end(log)
                  ? rw_log_read(log, f->offset, INT64_MAX, f->max_bytes, true, &f->range)
@@ -54,15 +53,13 @@ static void read_batches(struct rw_fan *fan, struct rw_fan_item *item)
     f->row.from_offset = rw_log_dropped_below(log); /* after the read: a pass may have run */
     const int former_rc =
         f->range.n == 0 && f->has_former
-            ? rw_log_read_former(log, f->offset, f->known_end, f->max_bytes, &f->range, &former)
+            ? rw_log_read_former(log, f->offset, f->max_bytes, &f->range, &former_dropped_below)
             : RW_E_NOT_FOUND;
     if (former_rc != RW_E_NOT_FOUND && rw_read_has_failed(former_rc)) {
         rc = former_rc; /* it may have the batches */
     } else if (former_rc == RW_OK && f->range.n) {
-        /* A leader splices in a former copy's batches unseen. Any other batch of a compacted log
-         * must match the corrupt one that it replaces. */
-        f->row.is_former_copy = former.is_confirmed;
-        f->row.from_offset = former.dropped_below;
+        f->row.is_former_copy = true;
+        f->row.from_offset = former_dropped_below;
         f->row.high_watermark = 0;
         rc = RW_OK;
     }
@@ -102,7 +99,6 @@ void rw_fetch_for_repair(struct rw_request *req)
                                    .leader_epoch = wanted->current_leader_epoch,
                                    .any_role = true};
     f->offset = wanted->fetch_offset;
-    f->known_end = in->known_end;
     f->max_bytes = wanted->partition_max_bytes > 0 ? (size_t)wanted->partition_max_bytes : 0;
     rw_fan_add(&f->fan, &f->base);
     rw_fan_each(&f->fan, note_positions, read_batches, fill_row);

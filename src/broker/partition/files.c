@@ -183,7 +183,6 @@ static void begin_open(struct rw_partition *p)
 {
     p->found.is_traced = false;
     p->work.config = p->config.log;
-    p->work.leader_epoch = (int32_t)rw_max(p->work.leader_epoch, p->part.leader_epoch);
     p->work.retention_now_ms = p->work.code == RW_E_FULL && !rw_partition_uses_bucket(p)
                                    ? rw_clocks_now(p->shard).passed_ms
                                    : -1;
@@ -201,10 +200,7 @@ static void begin_open(struct rw_partition *p)
     }
     rw_idle_count_opening(p);
     RW_TELL_LISTENERS(p, working);
-    rw_partition_submit(p, RW_JOB_SYNC,
-                        p->part.leader_epoch == 0 ? rw_partition_open_in_epoch_zero_work
-                                                  : rw_partition_open_work,
-                        open_done);
+    rw_partition_submit(p, RW_JOB_SYNC, rw_partition_open_work, open_done);
 }
 
 /* ---- close, to rest ---- */

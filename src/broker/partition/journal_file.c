@@ -3,8 +3,7 @@
 
 #include <stdatomic.h>
 #include "base/mem.h"
-#include "base/order.h"
-#include "log/compact/compact.h"
+#include "log/cut_file.h"
 #include "log/damage.h"
 #include "log/journal.h"
 #include "log/reopen.h"
@@ -283,20 +282,13 @@ static int restore_across_start(struct rw_log *log, const struct rw_journal_entr
     return rc ? rc : rw_log_trim(log, start);
 }
 
-/* The journal's checksum covers a batch's leader epoch, and the batch's own CRC does not. Truncates
- * the log where it has an older epoch, provided that the journal has every batch that this removes.
- */
-static int truncate_wrong_epochs(struct rw_log *log, const struct rw_journal_entry *first, size_t n)
+static void report_kept(const struct rw_journal_recovery *r, struct rw_log *log, int64_t records)
 {
-    int64_t covered_from = rw_log_end(log), wrong = -1;
-    for (size_t i = n; i-- > 0 && first[i].offset >= rw_log_durable(log);) {
-        if (first[i].last_offset + 1 != covered_from)
-            continue;
-        covered_from = first[i].offset;
-        if (rw_scrub_epoch_at(log, covered_from) < first[i].leader_epoch)
-            wrong = covered_from;
-    }
-    return wrong < 0 ? RW_OK : rw_log_truncate(log, wrong);
+    if (records > 0)
+        rw_diag(r->entries.env->diag, RW_WARN, "partition",
+                "records in the journal do not fit into their log, and are kept beside it",
+                rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("end", rw_log_end(log)),
+                rw_kv_int("records", records));
 }
 
 int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
@@ -305,55 +297,29 @@ int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_l
     const struct rw_journal_entry *first;
     const size_t n = rw_journal_entries_of(&r->entries, rw_log_topic_id(log), partition, &first);
     const struct rw_append_args args = {.now_ms = rw_wall_ms(r->entries.env->clock)};
-    int rc = truncate_wrong_epochs(log, first, n);
     const int64_t old_end = rw_log_end(log);
+    int64_t kept = 0;
     struct rw_append_info info;
+    int rc = RW_OK;
     for (size_t i = 0; rc == RW_OK && i < n; i++) {
         const struct rw_journal_entry *e = &first[i];
         /* A later epoch in the log: it was continued without this entry. */
         if (e->leader_epoch < rw_log_latest_epoch(log))
             continue;
-        if (e->offset > rw_log_end(log))
-            break;
-        if (e->offset == rw_log_end(log))
+        if (e->offset > rw_log_end(log)) {
+            kept += e->last_offset + 1 - e->offset;
+            rc = rw_log_keep_cut_batch(log, rw_slice(e->batch, e->n));
+        } else if (e->offset == rw_log_end(log)) {
             rc = rw_log_append(log, e->batch, e->n, &args, &info);
-        else if (e->last_offset >= rw_log_end(log) && rw_log_start(log) == rw_log_end(log))
+        } else if (e->last_offset >= rw_log_end(log) && rw_log_start(log) == rw_log_end(log)) {
             rc = restore_across_start(log, e, &args);
+        }
     }
-    if (rc == RW_OK && n > 0 && first[n - 1].offset >= rw_log_end(log))
-        rw_diag(r->entries.env->diag, RW_WARN, "partition",
-                "records in the journal do not continue their log and are dropped",
-                rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("end", rw_log_end(log)),
-                rw_kv_int("last_offset", first[n - 1].last_offset));
     if (rw_log_end(log) > old_end)
         rw_diag(r->entries.env->diag, RW_INFO, "partition", "records restored from the journal",
                 rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("records", rw_log_end(log) - old_end));
+    report_kept(r, log, kept);
     return rc;
-}
-
-/* Adds the entries that lie at the end of this damage as a segment, if one begins behind it. */
-static int fill_segment_end(struct rw_log **log, struct rw_range damage,
-                            const struct rw_journal_entry *first, size_t n)
-{
-    struct rw_buf batches = {0};
-    int64_t from = damage.below;
-    /* Among compacted records, a value could come back whose tombstone has gone. */
-    const int64_t least = rw_max(rw_max(damage.from, rw_log_clean_offset(*log)),
-                                 rw_log_base_before(*log, damage.below) + 1);
-    for (size_t i = n; i-- > 0;)
-        if (first[i].last_offset + 1 == from && first[i].offset >= least)
-            from = first[i].offset;
-    for (size_t i = 0; i < n && from < damage.below; i++) {
-        if (first[i].offset != from)
-            continue;
-        rw_buf_add(&batches, first[i].batch, first[i].n);
-        from = first[i].last_offset + 1;
-    }
-    int rc = batches.failed ? RW_E_NOMEM : RW_OK;
-    if (rc == RW_OK && batches.n > 0)
-        rc = rw_log_insert_segment(log, rw_slice(batches.p, batches.n));
-    rw_buf_deinit(&batches);
-    return rc == RW_E_RANGE ? RW_OK : rc;
 }
 
 int rw_journal_recovery_fill(const struct rw_journal_recovery *r, struct rw_log **log,
@@ -362,11 +328,24 @@ int rw_journal_recovery_fill(const struct rw_journal_recovery *r, struct rw_log 
     const struct rw_journal_entry *first;
     const size_t n = rw_journal_entries_of(&r->entries, rw_log_topic_id(*log), partition, &first);
     struct rw_ranges damage;
+    bool has_patched = false;
+    int64_t kept = 0;
     int rc = RW_OK;
     rw_log_damage(*log, &damage);
-    for (size_t i = 0; rc == RW_OK && i < damage.n; i++)
-        rc = fill_segment_end(log, damage.at[i], first, n);
-    return rc;
+    for (size_t i = 0; rc == RW_OK && i < n; i++) {
+        const struct rw_slice batch = {first[i].batch, first[i].n};
+        if (!rw_ranges_overlap(&damage,
+                               (struct rw_range){first[i].offset, first[i].last_offset + 1}))
+            continue;
+        rc = rw_scrub_restore(*log, batch);
+        has_patched |= rc == RW_OK;
+        if (rc == RW_E_RANGE) {
+            kept += first[i].last_offset + 1 - first[i].offset;
+            rc = rw_log_keep_cut_batch(*log, batch);
+        }
+    }
+    report_kept(r, *log, kept);
+    return rc || !has_patched ? rc : rw_log_mend(log, NULL);
 }
 
 int64_t rw_journal_recovery_end(const struct rw_journal_recovery *r, struct rw_log *log,

@@ -67,8 +67,7 @@ int64_t rw_journal_recovery_start(const struct rw_journal_recovery *r, struct rw
 /* Appends the batches that the log has lost. Flush the log before releasing its hold. */
 RW_MUST int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                         int32_t partition);
-/* Where damage ends a segment, the open cannot tell that a power cut has taken its last batches
- * too, and goes on with the next segment. Puts these back. *log: as in log/reopen.h. */
+/* Overwrites corrupt batches with those of the journal. *log: as in log/reopen.h. */
 RW_MUST int rw_journal_recovery_fill(const struct rw_journal_recovery *r, struct rw_log **log,
                                      int32_t partition);
 /* The offset behind the last entry of this log; 0 if it has none. */

@@ -3,6 +3,7 @@
 
 #include "broker/partition/cold.h"
 #include "log/create.h"
+#include "log/cut_file.h"
 #include "log/damage.h"
 #include "log/judge.h"
 #include "log/reopen.h"
@@ -141,7 +142,7 @@ static void report_short_replica(const struct rw_partition *p, int64_t recovery_
                 rw_kv_str("dir", p->dir), rw_kv_int("end", end), rw_kv_int("expected", expected));
 }
 
-static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
+static void try_open(struct rw_partition *p)
 {
     const struct rw_store *store = p->shard->broker->store;
     p->work.has_former =
@@ -160,7 +161,6 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
         .synced = p->found.is_new ? 0 : p->found.recovery_point,
         .committed = p->found.is_new ? 0 : committed_in_files(p),
         .start_offset = p->found.is_new ? 0 : p->found.start,
-        .epochs_below = (int64_t)p->work.leader_epoch + 1,
         .is_replica = p->found.has_replicas,
         .resumes = true,
         .was_short = p->work.has_former, /* a crash may have come before the new log's manifest */
@@ -171,7 +171,7 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
     if (p->journal.needs_restore)
         args.journal_from =
             rw_journal_recovery_start(store->journal_recovery, p->topic_id, p->index);
-    const struct rw_log_hints hints = {rw_log_dir_syncs(store->dir), is_in_epoch_zero};
+    const struct rw_log_hints hints = {rw_log_dir_syncs(store->dir)};
     p->work.code = rw_partition_cold_read(p, &args.start_offset);
     if (p->work.code == RW_OK)
         p->work.code =
@@ -196,6 +196,11 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
      * before; it must be durable before anybody is told where the log ends. */
     if (p->work.code == RW_OK && rw_log_durable(p->work.log) < rw_log_end(p->work.log))
         p->work.code = rw_log_flush_now(p->work.log, NULL);
+    if (p->work.code == RW_OK)
+        p->work.code = rw_log_remove_restored_cut(p->work.log);
+    /* No other replica can tell whether what was cut had been acknowledged. */
+    if (p->work.code == RW_OK && !p->found.has_replicas)
+        p->work.code = rw_log_quarantine_cuts(p->work.log);
     if (p->work.code == RW_OK && p->journal.needs_restore) {
         p->journal.needs_restore = false;
         rw_journal_recovery_release(store->journal_recovery);
@@ -209,19 +214,10 @@ static void try_open(struct rw_partition *p, bool is_in_epoch_zero)
 }
 
 /* Only an open log can be trimmed, so one that has records may use the reserve. */
-static void open_log(struct rw_partition *p, bool is_in_epoch_zero)
-{
-    do
-        try_open(p, is_in_epoch_zero);
-    while (!p->found.is_new && rw_reserve_spend_on_partition(p->shard->env, p->dir, p->work.code));
-}
-
 void rw_partition_open_work(struct rw_job *job)
 {
-    open_log(rw_partition_of_job(job), false);
-}
-
-void rw_partition_open_in_epoch_zero_work(struct rw_job *job)
-{
-    open_log(rw_partition_of_job(job), true);
+    struct rw_partition *p = rw_partition_of_job(job);
+    do
+        try_open(p);
+    while (!p->found.is_new && rw_reserve_spend_on_partition(p->shard->env, p->dir, p->work.code));
 }

@@ -15,6 +15,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
+#include "log/cut_file.h"
 #include "log/damage.h"
 #include "log/tiered.h"
 #include "wire/error.h"
@@ -195,6 +196,12 @@ static void store_short_flag(struct rw_partition *p)
     rw_flusher_request(&p->flusher);
 }
 
+/* It has every committed record, so what recovery has cut off its log is no last copy. */
+static bool is_in_sync_follower(const struct rw_part *part)
+{
+    return part->role == RW_PART_FOLLOWER && !part->is_outside && !part->is_doubted;
+}
+
 void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_out out;
@@ -215,6 +222,9 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
         store_agreement(p);
     if (rw_partition_must_store_short_flag(p) && !rw_partition_is_leaving(p))
         store_short_flag(p);
+    if (p->log && is_in_sync_follower(&p->part) && !rw_partition_is_leaving(p) &&
+        rw_log_give_up_cuts(p->log))
+        rw_flusher_request(&p->flusher);
     if (out.returned)
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, -1);
     if (out.failed) {
@@ -366,7 +376,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
                                   .agree_from = rw_partition_agree_from(p),
                                   .high_watermark = p->found.high_watermark};
     if (kind == RW_PART_RECOVERED && p->found.has_replicas && !p->found.is_new) {
-        found.has_hole = rw_log_is_suspect(p->log) || rw_log_has_lost_epochs(p->log);
+        found.has_hole = rw_log_has_lost_epochs(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     found.was_short = p->found.was_short = rw_log_was_short(p->log);
@@ -394,11 +404,8 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     rw_partition_step(p, found);
     rw_partition_cold_review(p);
     rw_shared_start_review(p);
-    /* A log that was closed may turn out suspect only now. Its leader must stop serving at once. */
-    const bool has_lost = kind == RW_PART_APPENDED && rw_log_is_suspect(p->log);
     if (p->found.has_replicas && rw_log_must_be_copied(p->log))
-        rw_partition_step(p,
-                          (struct rw_part_event){.kind = RW_PART_HOLE_FOUND, .has_lost = has_lost});
+        rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
     note_new_replicas(p);
     if (kind != RW_PART_APPENDED)
         return;
@@ -417,6 +424,10 @@ void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config
     p->compaction.next_ms = p->compaction.retry_us = 0;
     if (p->log && !p->part.offline)
         rw_partition_configure_log(p);
+    /* The manifest must say so before the stored high watermark runs ahead of the syncs. */
+    if (p->log && p->part.durable_policy && !is_durable_policy(config) &&
+        !rw_partition_is_leaving(p))
+        rw_flusher_request(&p->flusher);
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_POLICY,
                                                 .durable_policy = is_durable_policy(config),
                                                 .in_sync_min = config->min_insync_replicas});

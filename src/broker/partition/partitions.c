@@ -273,7 +273,6 @@ struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_t
                                .topic = rw_strdup(t->name),
                                .dir = make_dir(s->broker, t->name, index),
                                .is_internal = rw_topic_is_internal(rw_str(t->name)),
-                               .work.leader_epoch = t->partitions[index].leader_epoch,
                                .found = {.has_replicas = t->partitions[index].n_replicas > 1,
                                          .recovery_point = -1,
                                          .high_watermark = -1,

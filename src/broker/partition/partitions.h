@@ -111,7 +111,6 @@ struct rw_partition {
         struct rw_cut cut;
         struct rw_splice *splice; /* of rw_partition_mend() */
         struct rw_uuid other_id;  /* an open has found it in the directory; else zero */
-        int32_t leader_epoch;     /* the latest that was known when the open began */
         bool has_former;
         bool hurry; /* pruning: all deleted segments now */
         int code;

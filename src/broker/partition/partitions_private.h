@@ -136,8 +136,6 @@ void rw_partitions_retry_open(struct rw_partitions *ps, size_t most);
 void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us);
 /* Opens p->work.log, or sets p->work.code. */
 void rw_partition_open_work(struct rw_job *job);
-/* The same with a hint (log/create.h). A job must not read the leader epoch, which may change. */
-void rw_partition_open_in_epoch_zero_work(struct rw_job *job);
 void rw_partition_begin_cut(struct rw_partition *p);
 void rw_partition_begin_prune(struct rw_partition *p);
 /* Nothing refers to it any more. (partitions.c) */

@@ -147,17 +147,14 @@ static void begin_alone(struct rw_quorum *q, const struct rw_broker_config *b,
         ballot->epoch += EPOCHS_SKIPPED;
 }
 
-/* A voter saves an epoch before it takes a record of it, unless it is alone. No checksum covers a
- * batch's epoch, and one that is too high would win every election. */
+/* A voter saves an epoch before it takes a record of it, unless it is alone. An epoch that nothing
+ * confirms may be corrupt, and one that is too high would win every election. */
 static bool may_have_wrong_epoch(const struct rw_quorum *q, const struct rw_raft_outline *log)
 {
     const bool is_unsaved = q->state.writer == RW_STATE_OURS &&
                             q->state.leader_id == RW_RAFT_NOBODY &&
                             rw_raft_outline_last(log).epoch > q->state.leader_epoch;
-    /* The disks of all voters can fill together, and then none could be elected. */
-    const bool is_suspect =
-        rw_log_is_suspect(q->store.log) && !rw_log_may_checkpoint_lag(q->store.log);
-    return log->voters.n > 2 && (is_unsaved || is_suspect);
+    return log->voters.n > 2 && (is_unsaved || rw_log_has_adopted(q->store.log));
 }
 
 static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,
@@ -302,10 +299,9 @@ static int open_store(struct rw_quorum *q, const struct rw_broker_config *b,
 {
     const struct rw_env *env = q->broker->env;
     const int64_t synced = whole->n > 0 ? whole->synced.end : 0;
-    /* Below a recovery point the epoch checkpoint is believed. */
-    struct rw_log_open_args how = {.clean = q->broker->store->was_clean && !whole->has_stale_epochs,
+    struct rw_log_open_args how = {.clean = q->broker->store->was_clean,
                                    .is_replica = b->is_clustered,
-                                   .recovery_point = whole->has_stale_epochs ? 0 : synced,
+                                   .recovery_point = synced,
                                    .synced = synced};
     int rc = rw_metalog_open(&q->store, env, b->log_dirs, how, batches);
     if (rc == RW_OK && rw_log_end(q->store.log) < whole->synced.end)

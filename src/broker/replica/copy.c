@@ -224,12 +224,8 @@ static void note_hole(struct rw_partition *p, bool straddles)
     rw_partition_cut(p, (struct rw_cut){.reason = RW_CUT_PUT_OFF});
 }
 
-/* Unconfirmed epochs do not show what the leader lacks, and the advice is to elect this replica.
- * It is copied again instead. */
 static void report_refusal(struct rw_partition *p)
 {
-    if (p->log && rw_log_is_suspect(p->log))
-        return;
     rw_partition_trouble_begin(p, RW_TROUBLE_CUT_REFUSED,
                                "its leader, broker %d, lacks records below offset %" PRId64,
                                p->part.leader, p->part.high_watermark);

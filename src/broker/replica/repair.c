@@ -245,11 +245,7 @@ static void read_some(struct rw_repair *r, struct rw_log *log)
         r->last_error = is_passed ? r->last_error : RW_E_CORRUPT;
         rw_scrub_skip_damage(&r->scrub);
         r->code = 1;
-        return;
     }
-    r->claimed = rw_scrub_claimed_offset(log, &r->scrub);
-    const int rc = rw_scrub_rebuild(log, &r->scrub, &r->batches);
-    r->code = rc ? rc : RW_E_CORRUPT;
 }
 
 static void read_done(struct rw_repair *r)

@@ -18,7 +18,6 @@
 enum { RW_REPAIR_BYTES = 8 << 20 /* in one answer */ };
 
 enum rw_repair_source {
-    RW_FROM_ITSELF, /* only a header was wrong */
     RW_FROM_REPLICA,
     RW_FROM_FORMER_COPY, /* of a replica that is being copied anew */
     RW_FROM_BACKUP,
@@ -26,7 +25,7 @@ enum rw_repair_source {
 };
 
 /* Each asks all replicas once; repair_fill.c explains them. */
-enum rw_repair_round { RW_ASK_BY_OFFSET, RW_ASK_BY_CLAIM, RW_ASK_FOR_LAST_COPY };
+enum rw_repair_round { RW_ASK_FOR_ANY, RW_ASK_FOR_EQUAL };
 
 /* Why the other replicas have not filled a stretch. */
 struct rw_repair_obstacles {
@@ -118,7 +117,6 @@ struct rw_repair {
     struct rw_buf batches;
     size_t received_at;    /* in them: where the last answer begins */
     int64_t next;          /* the offset to ask for */
-    int64_t claimed;       /* rw_scrub_claimed_offset() */
     int64_t committed;     /* here, and at the source */
     int64_t dropped_below; /* at the source: see log/damage.h */
     struct rw_splice *splice;
@@ -156,7 +154,7 @@ void rw_repair_print_offer_result(const struct rw_repair *r, const struct rw_ran
 
 /* ---- repair_fill.c ---- */
 
-/* `scrub` stands before damage, and `batches` has what could be rebuilt of it. */
+/* `scrub` stands before damage. */
 void rw_repair_fill(struct rw_repair *r);
 /* `batches` has more, from `source`. */
 void rw_repair_take(struct rw_repair *r);

@@ -58,8 +58,7 @@ static const struct rw_fetch_response_partition *row_of(const struct rw_node_req
 bool rw_repair_receive(struct rw_repair *r, struct rw_slice batches)
 {
     struct rw_batch first;
-    if (rw_batch_check(batches.p, batches.n, &first) ||
-        (r->round == RW_ASK_BY_CLAIM && r->batches.n == 0 && first.base_offset != r->claimed))
+    if (rw_batch_check(batches.p, batches.n, &first))
         return false;
     const struct rw_range deleted = {r->next, rw_min(first.base_offset, offset_to_ask(r))};
     const int rc = rw_substitute_empty(r->partition->log, deleted, &r->batches);
@@ -123,7 +122,7 @@ static void replica_answered(struct rw_node_request *c)
 static int32_t bytes_to_ask(const struct rw_repair *r)
 {
     const uint64_t bytes = r->scrub.damage_bytes;
-    return !r->splice && bytes < RW_REPAIR_BYTES ? (int32_t)bytes : RW_REPAIR_BYTES;
+    return !r->splice && bytes > 0 && bytes < RW_REPAIR_BYTES ? (int32_t)bytes : RW_REPAIR_BYTES;
 }
 
 static void fetch_batches(struct rw_repair *r)
@@ -145,7 +144,6 @@ static void fetch_batches(struct rw_repair *r)
     q.topics = &topic;
     q.replica_state.replica_id = ANY_REPLICA;
     q.is_repair = true;
-    q.known_end = r->round == RW_ASK_FOR_LAST_COPY ? r->scrub.damage_below : 0;
     rw_arena_reset(&r->arena);
     r->call = (struct rw_peer_request){
         .base = {RW_API_FETCH, FETCH_VERSION, &q, &r->arena, TIMEOUT_US, .done = replica_answered}};
@@ -178,9 +176,7 @@ void rw_repair_ask(struct rw_repair *r)
 void rw_repair_ask_another(struct rw_repair *r)
 {
     rw_buf_clear(&r->batches);
-    r->next = r->splice                     ? r->splice->next
-              : r->round == RW_ASK_BY_CLAIM ? r->claimed
-                                            : r->scrub.offset;
+    r->next = r->splice ? r->splice->next : r->scrub.offset;
     r->asked++;
     rw_repair_ask(r);
 }

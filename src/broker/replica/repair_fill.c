@@ -2,23 +2,16 @@
  * Puts batches in the place of one damaged stretch.
  *
  *   the batches                                     what happens
- *   have the size of the damaged bytes              they are written over these
- *   have another size, and nothing was compacted    they are spliced in (log/splice.h)
- *   are the lost ones, but would leave stray bytes  they are spliced in
+ *   equal the entries of the batch index            they are written over the damaged bytes
+ *   do not, and nothing was compacted               they are spliced in (log/splice.h)
  *   may have been compacted differently             the log is copied anew
  *   the same, from a former copy to the leader      they are spliced in
  *   the same, from a backup                         they are spliced in
  *   the same, but a deleted key could come back     they are spliced in on the operator's order
  *   are nowhere, and the operator gives them up     empty batches are spliced in
  *
- * In a compacted log the stretch may begin with a gap, in which the others have damage of their
- * own. Or the first replica begins a splice that none can complete, although a later one has the
- * very batch. So a second round asks for the offset that the damaged header names, and only writes
- * over it.
- *
- * A former copy withholds a batch between a gap and lost records, because its offset may be
- * corrupt. If no replica has anything else, a leader asks in a third round for a batch that ends
- * exactly where the stretch does, and takes it unless the damaged header is that of another batch.
+ * The first replica may begin a splice that none can complete, although a later one has the very
+ * batch. So a second round takes only batches that equal the entries.
  *
  * Of two copies that have compacted differently, one may have the value of a key whose tombstone
  * the other has dropped. So they are mixed only if neither has dropped one from the stretch on.
@@ -45,15 +38,12 @@ static void report_success(struct rw_repair *r)
         return;
     }
     rw_metric_add(r->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
-    if (r->round == RW_ASK_FOR_LAST_COPY && r->source == RW_FROM_FORMER_COPY)
-        report(r, RW_WARN, "cannot confirm the offsets of the last remaining copy of a batch");
     if (r->source == RW_FROM_BACKUP)
         (void)rw_ranges_add(&r->backup.accepted,
                             (struct rw_range){r->scrub.offset, r->scrub.damage_below});
     report(r, RW_WARN,
-           r->source == RW_FROM_ITSELF   ? "repaired the header of a batch"
-           : r->source == RW_FROM_BACKUP ? "repaired damage with the batches of a backup"
-                                         : "repaired damage with the batches of another replica");
+           r->source == RW_FROM_BACKUP ? "repaired damage with the batches of a backup"
+                                       : "repaired damage with the batches of another replica");
 }
 
 void rw_repair_end_stretch(struct rw_repair *r)
@@ -71,7 +61,7 @@ void rw_repair_end_stretch(struct rw_repair *r)
 
 static bool is_from_elsewhere(const struct rw_repair *r)
 {
-    return r->source != RW_FROM_ITSELF && r->source != RW_FROM_SUBSTITUTES;
+    return r->source != RW_FROM_SUBSTITUTES;
 }
 
 static bool is_given_up(const struct rw_repair *r)
@@ -84,9 +74,7 @@ static bool is_given_up(const struct rw_repair *r)
 static struct rw_slice usable_batches(struct rw_repair *r, struct rw_log *log)
 {
     const struct rw_slice last = {r->batches.p + r->received_at, r->batches.n - r->received_at};
-    if (r->round == RW_ASK_FOR_LAST_COPY && rw_scrub_contradicts(log, &r->scrub, last))
-        r->batches.n = r->received_at;
-    else if (is_from_elsewhere(r))
+    if (is_from_elsewhere(r))
         r->batches.n = r->received_at + rw_scrub_vouched(log, &r->scrub, last, r->committed).n;
     return rw_slice(r->batches.p, r->batches.n);
 }
@@ -145,8 +133,6 @@ static void extend_splice(struct rw_repair *r)
         rw_repair_left(r);
         return;
     }
-    if (r->source == RW_FROM_ITSELF)
-        rw_splice_make_atomic(r->splice);
     r->splice->loses_records |= r->source == RW_FROM_SUBSTITUTES;
     rw_repair_run(r, add_to_splice, added_to_splice);
 }
@@ -179,22 +165,18 @@ static bool may_splice(const struct rw_repair *r)
 
 static void patch(struct rw_repair *r, struct rw_log *log)
 {
-    const struct rw_slice batches = usable_batches(r, log);
-    r->code = batches.n > r->received_at ? rw_scrub_patch(log, &r->scrub, batches, &r->next)
-                                         : RW_E_NOT_FOUND;
+    r->code = rw_scrub_patch(log, &r->scrub, rw_slice(r->batches.p, r->batches.n));
+    if (r->code == RW_E_RANGE && usable_batches(r, log).n == r->received_at)
+        r->code = RW_E_NOT_FOUND;
 }
 
 static void patched(struct rw_repair *r)
 {
-    const bool does_not_fit = r->code == RW_E_RANGE || r->code == RW_E_SHORT;
+    const bool does_not_fit = r->code == RW_E_RANGE;
     if (r->code == RW_OK) {
         report_success(r);
         rw_repair_patched(r);
-    } else if (r->code == RW_E_TOO_BIG) {
-        extend_splice(r);
-    } else if (r->code == RW_E_SHORT && is_from_elsewhere(r) && r->batches.n < RW_REPAIR_BYTES) {
-        rw_repair_ask(r);
-    } else if (does_not_fit && r->round == RW_ASK_BY_CLAIM) {
+    } else if (does_not_fit && r->round == RW_ASK_FOR_EQUAL) {
         rw_repair_ask_another(r);
     } else if (does_not_fit && may_splice(r)) {
         splice_batches(r);
@@ -224,14 +206,10 @@ void rw_repair_fill(struct rw_repair *r)
         report(r, RW_ERROR, "found damage in a log");
     }
     r->obstacles = (struct rw_repair_obstacles){.silent = -1, .intact_from = INT64_MAX};
-    r->source = RW_FROM_ITSELF;
     r->received_at = 0;
     r->asked = -1;
-    r->round = RW_ASK_BY_OFFSET;
-    if (r->batches.n)
-        rw_repair_take(r);
-    else
-        rw_repair_ask_another(r);
+    r->round = RW_ASK_FOR_ANY;
+    rw_repair_ask_another(r);
 }
 
 /* Only up to where some replica has intact batches again. */
@@ -247,43 +225,19 @@ static void give_up(struct rw_repair *r)
         splice_batches(r);
 }
 
-/* A splice of records that are given up is always completed, so it continues in the next round. */
-static void begin_round(struct rw_repair *r, enum rw_repair_round round)
-{
-    if (!is_given_up(r)) {
-        rw_splice_free(r->splice);
-        r->splice = NULL;
-    }
-    r->round = round;
-    r->asked = -1;
-    rw_repair_ask_another(r);
-}
-
-/* Every replica has answered, and none has offered anything for the rest of the stretch. After a
- * partial splice the next attempt can ask, unless this one is about to give up the rest. */
-static bool needs_last_copy(const struct rw_repair *r)
-{
-    const struct rw_partition *p = r->partition;
-    const struct rw_repair_obstacles *o = &r->obstacles;
-    return p->part.role == RW_PART_LEADER && !rw_log_is_contiguous(p->log) && o->silent < 0 &&
-           !o->do_not_fit && !o->could_revive && o->intact_from >= r->scrub.damage_below &&
-           (is_given_up(r) || !(r->splice && rw_splice_is_usable(r->splice)));
-}
-
 void rw_repair_exhausted(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
     const struct rw_repair_obstacles *o = &r->obstacles;
-    const bool is_dead_end = r->splice && !rw_splice_is_usable(r->splice) && !is_given_up(r);
-    if (r->round == RW_ASK_BY_OFFSET && (r->splice ? is_dead_end : r->claimed > r->scrub.offset)) {
-        begin_round(r, RW_ASK_BY_CLAIM);
+    /* A splice of records that are given up is always completed. */
+    if (r->splice && !rw_splice_is_usable(r->splice) && !is_given_up(r)) {
+        rw_splice_free(r->splice);
+        r->splice = NULL;
+        r->round = RW_ASK_FOR_EQUAL;
+        r->asked = -1;
+        rw_repair_ask_another(r);
         return;
     }
-    if (r->round != RW_ASK_FOR_LAST_COPY && needs_last_copy(r)) {
-        begin_round(r, RW_ASK_FOR_LAST_COPY);
-        return;
-    }
-    r->round = RW_ASK_BY_OFFSET;
     r->next = r->splice ? r->splice->next : r->scrub.offset;
     r->code = RW_OK;
     r->silent = o->silent >= 0 ? o->silent : r->silent;

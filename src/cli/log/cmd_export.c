@@ -12,7 +12,7 @@
 #include "cli/times.h"
 #include "lib/lib.h"
 #include "log/checkpoint.h"
-#include "log/lost.h"
+#include "log/close_mark.h"
 #include "log/refresh.h"
 #include "os/machine.h"
 

@@ -16,7 +16,7 @@
 #include "log/checkpoint.h"
 #include "log/descriptors.h"
 #include "log/log.h"
-#include "log/lost.h"
+#include "log/close_mark.h"
 #include "log/missing.h"
 #include "os/machine.h"
 #include "os/os.h"

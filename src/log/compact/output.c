@@ -51,6 +51,9 @@ int rw_pass_write_batch(struct rw_compaction *c, struct rw_slice batch)
     rw_buf_add(&c->unwritten, batch.p, batch.n);
     if (c->unwritten.failed)
         return RW_E_NOMEM;
+    const struct rw_entry entry = rw_entry_of(&b, s->size);
+    if ((rc = rw_batch_index_put(c->log, s, s->batches.n, &entry)) != RW_OK)
+        return rc;
     rw_segment_note(s, &b, s->size, c->config.index_interval_bytes);
     rw_log_spill(c->log, s, false);
     s->size += batch.n;
@@ -76,7 +79,7 @@ static int commit_swap(struct rw_compaction *c)
         rc = rw_swap_commit(c->log, c->group.output->base);
     for (size_t i = c->group.first; i < pinned; i++) {
         if (!rc)
-            rw_segment_disown(c->sources[i].segment);
+            rw_segment_disown(c->log, c->sources[i].segment);
         rw_cached_file_unpin(c->sources[i].segment->file);
     }
     return rc;
@@ -111,17 +114,34 @@ static void place_indexes(struct rw_log *log, struct rw_segment *s)
                 rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base), rw_kv_code("error", rc));
 }
 
+static int store_entries(struct rw_log *log, struct rw_segment *s)
+{
+    int rc = rw_batch_index_write(log, s);
+    if (!rc)
+        rc = rw_batch_index_release(log, s);
+    if (!rc)
+        rc = rw_batch_index_sync(log, s);
+    rw_log_lock(log);
+    log->dir_changes++; /* the name must be durable before the commit is */
+    rw_log_unlock(log);
+    return rc;
+}
+
 int rw_pass_commit_output(struct rw_compaction *c)
 {
     struct rw_log *log = c->log;
     struct rw_segment *s = c->group.output;
-    s->sealed = true;
-    /* Its headers are those of its sources. */
+    s->sealed = s->is_whole = true;
+    s->next_base = c->sources[c->current].end;
     rw_checked_init(&s->checked, s->size, rw_mono_us(log->env->clock));
     rw_log_note_dropped(log, c->filter.dropped_below);
     int rc = write_buffer(c, true);
     if (!rc)
-        rc = rw_log_admit_gaps_durably(log, c->sources[c->current].end);
+        rc = store_entries(log, s);
+    if (!rc)
+        rc = rw_log_unmark_contiguous(log);
+    if (!rc)
+        rc = rw_log_sync_directory(log);
     if (rc)
         return rc;
     rc = commit_swap(c);
@@ -131,6 +151,7 @@ int rw_pass_commit_output(struct rw_compaction *c)
     if (rc)
         return rc;
     rw_cached_file_placed(s->file);
+    rw_cached_file_placed(s->batches.file);
     place_indexes(log, s);
     rw_segment_deactivate(s);
     return RW_OK;
@@ -146,6 +167,10 @@ void rw_pass_discard_output(struct rw_compaction *c)
     int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_LOG, RW_SUFFIX_CLEANED);
     if (!rc)
         rc = rw_file_remove(log->env, path.s);
+    /* After a commit the log is offline, and the next open needs the batch index. */
+    if (!rc && !rw_log_state(log))
+        rc = rw_segment_remove_file(log->env, log->dir, s->base,
+                                    RW_SUFFIX_BATCHINDEX RW_SUFFIX_SWAP);
     if (!rc)
         rc = rw_segment_place_indexes(s, log->dir, false);
     if (rc)

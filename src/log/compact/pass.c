@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "log/lost.h"
 #include "log/txn.h"
 
 #define IO_BYTES_MIN 4096
@@ -64,15 +63,12 @@ int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *arg
                         struct rw_compaction **ret_compaction)
 {
     RW_ASSERT(!log->compacting && !log->read_only);
-    int rc = rw_log_note_losses(log);
-    if (rc)
-        return rc;
     /* A pass does not read the corrupt end of a segment, and would drop it without an error. */
     if (log->is_standalone && rw_log_is_damaged(log))
         return RW_E_CORRUPT;
     if (!rw_log_knows_aborted_from(log, rw_log_start(log)))
         return RW_E_CORRUPT;
-    rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
+    int rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
     if (rc)
         return rc;
     struct rw_compaction *c = rw_alloc(sizeof(*c));
@@ -101,7 +97,7 @@ void rw_pass_read_source(struct rw_compaction *c, size_t i)
     c->current = i;
     if (i == c->sources_n)
         return;
-    const struct rw_segment *s = c->sources[i].segment;
+    struct rw_segment *s = c->sources[i].segment;
     rw_log_scan(c->log, s, c->sources[i].from, s->size, c->sources[i].end, NULL, c->args.io_bytes,
                 &c->scan);
 }
