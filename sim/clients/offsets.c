@@ -4,8 +4,6 @@
  */
 #include <inttypes.h>
 #include "base/assert.h"
-#include "base/java_hash.h"
-#include "sim/checks/replicas.h"
 #include "sim/clients/work.h"
 
 enum { DOUBTS_MAX = 4096 };
@@ -26,14 +24,11 @@ void rw_sim_offsets_begin(void)
     }
 }
 
-/* As with Kafka, a coordinator that has not heard of its successor tells what it knew. */
 bool rw_sim_fetch_offset(struct rw_sim_client *c, const char *group, int32_t partition,
                          int64_t *ret_offset)
 {
     int node = rw_sim_coordinator(c, RW_SIM_GROUP, group);
-    const struct rw_sim_history *h =
-        rw_sim_history_find(RW_SIM_OFFSETS, rw_java_hash(rw_str(group)) & 1);
-    if (node <= 0 || !h || !rw_sim_is_true_leader(node, h))
+    if (node <= 0)
         return false;
     struct rw_offset_fetch_request request = {
         .group_id = rw_str(group),

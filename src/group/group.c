@@ -113,6 +113,8 @@ static int apply_record(struct rw_machine *m, const struct rw_machine_record *r)
     if (type < 0 || type == OLD_TOPIC_METADATA || type > RW_RECORD_ASSIGNMENT)
         return RW_OK;
     int rc = rw_group_decode(&rw_group_metadata_key_desc, r->key, NULL, &key);
+    if (!rc && type <= RW_RECORD_OFFSET && !r->value.p && !rw_group_find(m, key.group))
+        return RW_OK; /* as of rw_group_write_barrier(), which must not create a group */
     struct rw_group *g = rc ? NULL : rw_group_ensure(m, key.group);
     if (!g)
         return rc ? rc : RW_E_NOMEM;

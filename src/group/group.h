@@ -46,6 +46,8 @@ rw_group_decision rw_group_offset_commit, rw_group_txn_offset_commit, rw_group_o
  * that array from version 8 on. */
 rw_group_decision rw_group_offset_fetch, rw_group_describe, rw_group_consumer_describe,
     rw_group_delete;
+/* Writes a record that changes no state, here or in Apache Kafka. */
+void rw_group_write_barrier(struct rw_machine *m);
 /* Adds this machine's groups to the answer. */
 rw_group_decision rw_group_list;
 /* Adds one, if it passes the filters of the request. state and type are static strings. */

@@ -71,6 +71,12 @@ void rw_offset_write(struct rw_machine *m, struct rw_str group, struct rw_str to
     rw_machine_write_with_header(m, &stored_key, &stored, id);
 }
 
+/* No topic has an empty name, and compaction removes the tombstone. */
+void rw_group_write_barrier(struct rw_machine *m)
+{
+    rw_offset_write(m, RW_STR_LIT(""), RW_STR_LIT(""), 0, NULL);
+}
+
 /* ---- removing ---- */
 
 static void free_pending(struct rw_machine *m, struct pending *p)

@@ -103,11 +103,14 @@ def _():
 
 @scenario("an idle coordinator that is cut off does not tell an old offset")
 def _():
-    c = Cluster(network=Relays())
+    # With such long fetches, the silence of its followers does not warn it in time.
+    c = Cluster(network=Relays(), replica_fetch_wait_max_ms=25000)
     c.create("t")
     commit_surely(c, "g", 1)
     c.settled(OFFSETS)
     old = c.coordinator("g")
+    same({0: 1}, c.committed("g", "t", [0]), "the offset before the cut")
+    same(["g"], listed(old), "the groups after a read")
     c.cut_off(old)
     commit_surely(c, "g", 2)
     got = old.ask("OffsetFetch", 7, group_id="g", topics=[{"name": "t", "partition_indexes": [0]}])
@@ -131,7 +134,7 @@ def _():
     same({0: 1}, c.committed("g", "t", [0]), "the offset when the followers are back")
 
 
-@scenario("too few replicas refuse commits, and offsets are still told")
+@scenario("too few replicas refuse commits, and tell no offset that a successor may have changed")
 def _():
     c = Cluster(min_insync_replicas=2)
     c.create("t")
@@ -142,9 +145,10 @@ def _():
         other.stop()
     c.settled(OFFSETS)
     same(["COORDINATOR_NOT_AVAILABLE"], commit_at(node, "g", 2), "a commit without followers")
-    same({0: 1}, c.committed("g", "t", [0]), "the offset meanwhile")
+    same(["NOT_COORDINATOR"], errors(node.ask("OffsetFetch", 7, group_id="g")), "a read meanwhile")
     is_missed(c, *(n for n in c.brokers if n is not node))
     others[0].start()
+    same({0: 1}, c.committed("g", "t", [0]), "the offset when a follower is back")
     commit_surely(c, "g", 3)
 
 

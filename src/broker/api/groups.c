@@ -97,7 +97,11 @@ void rw_handle_offset_fetch(struct rw_request *req)
 {
     enum { MANY_GROUPS_SINCE = 8 };
     static const struct rw_api_ask how = {RW_COORDINATOR_GROUP, rw_group_offset_fetch,
-                                          .refuse = rw_group_offset_fetch_refuse};
+                                          .refuse = rw_group_offset_fetch_refuse,
+                                          .write_barrier = rw_group_write_barrier};
+    /* The periodic copy for the bucket is outdated anyway, and must not make idle logs grow. */
+    static const struct rw_api_ask for_bucket = {RW_COORDINATOR_GROUP, rw_group_offset_fetch,
+                                                 .refuse = rw_group_offset_fetch_refuse};
     const struct rw_offset_fetch_request *in = req->in;
     struct rw_offset_fetch_response *out = req->out;
     if (req->header.api_version < MANY_GROUPS_SINCE) {
@@ -109,7 +113,7 @@ void rw_handle_offset_fetch(struct rw_request *req)
         return;
     for (; out->n_groups < in->n_groups; out->n_groups++)
         ids[out->n_groups] = in->groups[out->n_groups].group_id;
-    rw_api_ask_each(req, &how, ids, in->n_groups);
+    rw_api_ask_each(req, rw_api_is_passed_on(req) ? &for_bucket : &how, ids, in->n_groups);
 }
 
 void rw_handle_offset_delete(struct rw_request *req)

@@ -327,6 +327,7 @@ static void address_asks(struct rw_request *req)
         item->cell.index =
             all->keys ? rw_cell_index(req->shard, kind, all->keys[i]) : item->cell.index;
         item->cell.needs_space = how->needs_space && all->step != CHECK_ID;
+        item->cell.write_barrier = how->write_barrier;
         item->cell.skips_broken = !all->keys;
         item->cell.done = item_returned;
         item->shard = t ? rw_partition_shard(req->shard->broker, t->id, item->cell.index) : 0;

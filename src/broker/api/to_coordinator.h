@@ -15,6 +15,7 @@ struct rw_api_ask {
     void (*refuse)(struct rw_ask *a, int16_t error);
     /* Called in place of rw_request_done(). May be NULL. */
     void (*then)(struct rw_request *req);
+    void (*write_barrier)(struct rw_machine *m); /* see struct rw_cell_ask */
     bool parks;       /* decide() may park: the ask is canceled with its connection */
     bool needs_space; /* see struct rw_cell_ask */
     /* For rw_api_ask(), when decide() may create a group: the error if a group of the other kind,

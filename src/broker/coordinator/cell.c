@@ -253,16 +253,32 @@ static bool may_be_deposed(const struct rw_cell *c, const struct rw_partition *p
            silent_ms > 3 * config->replica_fetch_wait_ms;
 }
 
+/* Only an unclean election can replace a leader that is the only candidate. */
+static bool needs_barrier(const struct rw_partition *p, const struct rw_cell_ask *a)
+{
+    return a->write_barrier &&
+           (p->part.awaits_others || rw_isr_least_end(&p->part.isr) != INT64_MAX);
+}
+
+static bool always_writes(const struct rw_partition *p, const struct rw_cell_ask *a)
+{
+    return a->needs_space || needs_barrier(p, a);
+}
+
 static int16_t admit_ask(struct rw_cell *c, struct rw_partition *p, struct rw_cell_ask *a)
 {
+    const bool writes = always_writes(p, a);
     /* Nobody hears of the outcome of an uncommitted ask: it reports a task, and is not repeated. */
     if ((!a->uncommitted && may_be_deposed(c, p)) ||
-        ((a->needs_space || a->with_log) && rw_partition_too_few_in_sync(p)))
+        ((writes || a->with_log) && rw_partition_too_few_in_sync(p)))
         return RW_KERR_COORDINATOR_NOT_AVAILABLE;
-    if (c->full && a->needs_space)
+    if (c->full && writes)
         renew_reserve(c, p);
-    if (c->full && a->needs_space)
+    if (c->full && writes)
         return RW_KERR_COORDINATOR_NOT_AVAILABLE;
+    /* Any record serves that no follower can have yet, so all reads of a turn share one. */
+    if (needs_barrier(p, a) && c->machine.end == p->part.end)
+        a->write_barrier(&c->machine);
     if (!a->with_log)
         return RW_KERR_NONE;
     append_batches(c, p);
@@ -277,7 +293,7 @@ static void decide_queue(struct rw_cell *c, struct rw_partition *p)
 {
     while (c->machine.code == RW_OK && !rw_list_empty(&c->queue)) {
         struct rw_cell_ask *a = ask_of(c->queue.next);
-        if ((a->with_log || (c->full && a->needs_space)) && !open_log(c, p))
+        if ((a->with_log || (c->full && always_writes(p, a))) && !open_log(c, p))
             return;
         rw_list_remove(&a->ask.link);
         int16_t error = admit_ask(c, p, a);

@@ -62,6 +62,12 @@ struct rw_cell_ask {
      * ask.error.
      */
     int16_t (*with_log)(struct rw_cell_ask *a, struct rw_partition *p);
+    /*
+     * For a read that must not be outdated; may be NULL. Writes a record that changes no state. If
+     * another replica may have taken over, the read is admitted like a write and answered when
+     * that record is committed, which a replaced leader cannot achieve.
+     */
+    void (*write_barrier)(struct rw_machine *m);
     bool needs_space;  /* it always writes: refuse it without space or enough replicas */
     bool uncommitted;  /* the answer does not wait for the commit */
     bool skips_broken; /* it does not wait for a cell whose log is damaged */
