@@ -79,9 +79,10 @@ void rw_log_report_missing(struct rw_log *log, struct rw_range range)
             rw_kv_int("below", range.below));
     rw_log_note_damage(log, range);
     /* The missing records may be its newest, so retention must not go by the others. */
-    if (log->segments_n > 0 && range.from >= log->segments[0]->base)
+    const bool follows_records = log->segments_n > 0 && range.from >= log->segments[0]->base;
+    if (follows_records)
         log->segments[rw_log_segment_at(log, range.from)]->times_trusted = true;
-    if (log->is_replica) /* its aborted transactions may have gone with it */
+    if (log->is_replica || follows_records) /* its aborted transactions may have gone with it */
         rw_log_note_unread_producers(log, range.from);
 }
 

@@ -374,6 +374,38 @@ static void truncating_a_corrupt_marker_reopens_its_transaction(void **state)
     log_test_deinit(&t);
 }
 
+static void a_missing_segment_does_not_take_an_abort_along(void **state)
+{
+    static const char *const suffixes[] = {RW_SUFFIX_LOG, RW_SUFFIX_INDEX, RW_SUFFIX_TXNINDEX,
+                                           RW_SUFFIX_TXNCRC};
+    static const struct entry model[] = {{7, DATA}, {7, ABORT}, {7, DATA}, {7, COMMIT}};
+    const struct rw_log_open_args args = {.resumes = true, .clean = true, .recovery_point = 4};
+    struct log_test t;
+    struct rw_path path;
+    (void)state;
+    log_test_init_sim(&t, 1, false);
+    assert_int_equal(
+        rw_log_open(&t.env, t.dir, &t.config, &(struct rw_log_open_args){.resumes = true}, &t.log),
+        RW_OK);
+    for (size_t i = 0; i < sizeof(model) / sizeof(*model); i++) {
+        append_entry(&t, model[i]);
+        assert_int_equal(rw_log_roll(t.log), RW_OK);
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    }
+    log_test_close(&t, true);
+    for (size_t i = 0; i < sizeof(suffixes) / sizeof(*suffixes); i++) {
+        assert_int_equal(rw_path_of(&path, t.dir, 1, suffixes[i], NULL), RW_OK);
+        assert_int_equal(rw_file_remove(&t.env, path.s), RW_OK);
+    }
+    for (int opens = 0; opens < 2; opens++) {
+        assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+        assert_int_equal(rw_log_first_undecided(t.log, 0), 0);
+        assert_false(is_aborted(&t, 2));
+        log_test_close(&t, true);
+    }
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -388,6 +420,7 @@ int main(void)
         property_test(a_transaction_with_a_corrupt_marker_is_undecided_until_the_repair),
         property_test(a_replay_keeps_the_index_entry_of_a_corrupt_abort_marker),
         property_test(truncating_a_corrupt_marker_reopens_its_transaction),
+        property_test(a_missing_segment_does_not_take_an_abort_along),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
