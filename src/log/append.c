@@ -119,19 +119,13 @@ static bool is_stranger(const struct rw_log *log, int64_t producer_id)
     return !p || p->epoch == RW_NO_PRODUCER_EPOCH;
 }
 
-/* A batch that the replay skipped may be that of any producer without a later one. Making them all
- * wait would stop writes for as long as a replica is down. But a retry was created before the
- * replay, and clients do not retry forever. */
-static bool may_repeat_skipped(const struct rw_log *log, const struct rw_batch *batch,
-                               int64_t now_ms)
+/* A batch that the replay skipped may be that of any producer without a later one. Timestamps
+ * cannot rule out a retry, because producers choose them. */
+static bool may_repeat_skipped(const struct rw_log *log, const struct rw_batch *batch)
 {
     const struct rw_producer *p = rw_producers_find(&log->producers, batch->producer_id);
-    if (p && p->has_corrupt_batch)
-        return true;
-    if (p && p->batches_n > 0 && p->batches[p->batches_n - 1].last_offset >= log->skipped_below)
-        return false;
-    return batch->max_timestamp <= log->skipped_at_ms &&
-           now_ms - log->skipped_at_ms < RW_PRODUCERS_SILENT_MS;
+    return !p || p->has_corrupt_batch || p->batches_n == 0 ||
+           p->batches[p->batches_n - 1].last_offset < log->skipped_below;
 }
 
 /* The producer must have a batch in the log. */
@@ -168,7 +162,7 @@ static int check_producer(struct rw_log *log, struct rw_append *a, const struct 
     if (log->awaits_producers && (rc || is_stranger(log, batch->producer_id)))
         return refuse(&a->info, RW_E_TIMEOUT,
                       "a producer snapshot was lost, and is being made again from the bucket");
-    if (a->args.awaits_repair && may_repeat_skipped(log, batch, a->args.now_ms))
+    if (a->args.awaits_repair && may_repeat_skipped(log, batch))
         return refuse(&a->info, RW_E_SEQUENCE, "it may be a retry of a corrupt batch");
     if (a->args.from_zero && batch->base_sequence > 0 && is_stranger(log, batch->producer_id)) {
         rc = RW_E_SEQUENCE;

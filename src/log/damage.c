@@ -59,7 +59,6 @@ void rw_log_note_unread_producers(struct rw_log *log, int64_t from)
 {
     rw_log_note_number(log, &log->manifest.replay_from, rw_min(log->manifest.replay_from, from));
     rw_log_lock(log);
-    log->skipped_at_ms = rw_wall_ms(log->env->clock);
     log->skipped_below = rw_max(log->skipped_below, rw_ranges_end(&log->manifest.damage));
     rw_log_unlock(log);
 }

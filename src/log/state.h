@@ -99,7 +99,6 @@ struct rw_log {
     /* [L] While the manifest has a replay_from: the end of the last corrupt range that a replay
      * skipped, and a range that covers all batches that were repaired in place since. */
     int64_t skipped_below;
-    int64_t skipped_at_ms;
     struct rw_range patched;
     struct rw_range undecided; /* [L] see rw_log_first_undecided() */
     /* [L] The bases of segments that were deleted before their sync, while a power cut may bring

@@ -583,13 +583,11 @@ static void only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair(void *
     fill(&t, END);
     flip(&t, END - RECORDS, RW_BATCH_HEADER_SIZE, 1);
     open_log(&t, (struct rw_log_open_args){.recovery_point = END});
-    const struct rw_append_args late = {.awaits_repair = true,
-                                        .now_ms = t.log->skipped_at_ms + RW_PRODUCERS_SILENT_MS};
+    const struct rw_append_args late = {.awaits_repair = true, .now_ms = INT64_C(1) << 50};
     assert_int_equal(produce(&t, 8, 0, waiting), RW_E_SEQUENCE);
-    assert_int_equal(produce(&t, 8, 0, late), RW_OK);
+    assert_int_equal(produce(&t, 8, 0, late), RW_E_SEQUENCE);
+    assert_int_equal(produce(&t, 8, 0, (struct rw_append_args){0}), RW_OK);
     assert_int_equal(produce(&t, 8, RECORDS, waiting), RW_OK);
-    t.log->skipped_at_ms = 999; /* the batches of this test are newer */
-    assert_int_equal(produce(&t, 9, 0, waiting), RW_OK);
     log_test_deinit(&t);
 }
 
