@@ -9,7 +9,7 @@ import shutil
 import time
 
 from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, stays, step, until
-from kit import values
+from kit import batch, values
 from kit.ailments import FAIL, HANG, NO_SPACE, READS, SYNCS, WRITES, ailing, full_disk
 from kit.clients import Writer, check
 from kit.ending import remove
@@ -47,6 +47,28 @@ def _():
     overwrite(c[2], "batch5-0", 0, 400)
     until(lambda: content(c[1]) == whole == content(c[2]), "the replicas are not repaired")
     same(written, values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("a lone leader stores no retry of a corrupt batch twice, whatever its timestamp")
+def _():
+    once = batch([b"stored once"], None, [int(time.time() * 1000) + 1800000], 7, 0, 0)
+    c = Cluster()
+    c.create("t", [(1, 2)], min_insync_replicas=1)
+    c.at_leader("t", 0, lambda node: node.produce("t", 0, once))
+    c[2].stop()
+    c.write("t", ["later"])
+    c[1].stop()
+    with open(c[1].segments("t")[0], "r+b") as f:
+        f.seek(50)  # the last byte of the producer id
+        f.write(b"\x09")
+    for path in glob.glob(c[1].data + "/t-0/*.snapshot") + glob.glob(c[1].data + "/t-0/.*resume"):
+        os.remove(path)
+    c[1].start()
+    is_named(c, "idempotent producers .* wait for the repair")
+    same("NOT_ENOUGH_REPLICAS", c[1].produce("t", 0, once)[0], "a retry while node 2 is down")
+    c[2].start()
+    same(("NONE", 0), until(lambda: (got := c[1].produce("t", 0, once))[0] == "NONE" and got,
+                            "the retry waits for ever"))
 
 
 @scenario("a consumer retries corruption in the leader until the other replicas have been asked")

@@ -3,12 +3,13 @@
 
 import glob
 import itertools
+import os
 
 import confluent_kafka as ck
 
 from kit import SPREAD, Cluster, errors, main, numbered, same, scenario, step, until
 from kit.clients import EAGER, Client
-from kit.health import is_missed
+from kit.health import is_missed, is_named
 from kit.relays import Relays
 from kit.transactions import Anywhere, retried, surely
 from kit.txn_load import read_all
@@ -124,6 +125,35 @@ def _():
     assert errors(c[1].ask("EndTxn", 4, committed=True, **who)), "the old coordinator commits"
     surely(lambda: p.end(True))
     until(lambda: read_committed(Anywhere(c), "t", 1) == [b"a", b"b"], "a record is missing")
+
+
+@scenario("a lone leader with a corrupt commit marker neither extends nor hides that transaction")
+def _():
+    c = Cluster()
+    p = begin(c, False)
+    c.create("lone", [(3, 2)], min_insync_replicas=1)
+    p.write("lone", 0, b"committed")
+    surely(lambda: p.end(True))
+    until(lambda: read_committed(Anywhere(c), "lone") == [b"committed"], "it does not commit")
+    c[2].stop()
+    c.write("lone", ["later"])
+    c[3].stop()
+    with open(c[3].segments("lone")[0], "r+b") as f:
+        first_bytes = 12 + int.from_bytes(f.read(12)[8:], "big")
+        f.seek(first_bytes + 70)  # in the marker's record
+        f.write(b"\xa5")
+    for name in "*.snapshot", ".rollway-resume":
+        for path in glob.glob(f"{c[3].data}/lone-0/{name}"):
+            os.remove(path)
+    c[3].start()
+    is_named(c, "marker of a transaction at offset 0.*idempotent producers")
+    surely(lambda: p.add("lone", 0)[0])
+    same("NOT_ENOUGH_REPLICAS", p.produce("lone", 0, b"aborted"), "the next transaction")
+    surely(lambda: p.end(False))
+    c[2].start()
+    c[3].says("ended=log_damaged")
+    c.settled("lone")
+    until(lambda: read_committed(Anywhere(c), "lone") == [b"committed", b"later"], "it is hidden")
 
 
 @scenario("a list of transactions names the coordinators that it lacks")

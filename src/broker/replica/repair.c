@@ -181,9 +181,11 @@ static void leave_damage(struct rw_repair *r, const struct rw_ranges *damage)
     rw_repair_end_offer(r);
     r->tried_epoch = r->leader_epoch;
     p->damage.lacked_below = r->lacked_below;
-    /* Batches whose epoch this log cannot confirm are accepted once they are committed. */
-    p->damage.may_lack_producers =
-        r->has_unread_producers && (r->silent >= 0 || r->lacked_below > p->part.high_watermark);
+    /* A retry may be stored only if the original cannot come back from another replica. Batches
+     * whose epoch this log cannot confirm are accepted once they are committed. */
+    p->damage.may_lack_producers = r->has_unread_producers && p->found.has_replicas &&
+                                   (r->silent >= 0 || r->lacked_below > p->part.high_watermark ||
+                                    p->part.has_hole || r->could_revive || r->last_error);
     review_service(r);
     rw_repair_report(r, damage);
     if (p->replica && p->part.role == RW_PART_LEADER &&

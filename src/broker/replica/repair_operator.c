@@ -62,6 +62,8 @@ void rw_repair_report(const struct rw_repair *r, const struct rw_ranges *damage)
                       "they may include the marker of a transaction at offset %" PRId64
                       ", so discarding them can change its outcome or leave it hanging; ",
                       undecided);
+    if (r->partition->damage.may_lack_producers && r->partition->part.role == RW_PART_LEADER)
+        rw_buf_add_str(&words, "idempotent producers without a later batch wait for the repair; ");
     print_outlook(r, damage, &words);
     rw_partition_trouble_begin(r->partition, RW_TROUBLE_LOG_DAMAGED, "%s",
                                words.failed ? "" : rw_buf_cstr(&words));
