@@ -28,9 +28,9 @@ groups:
             out of memory).
 
       - alert: RollwayNodeTrouble
-        # Every cause, also those of later versions, but for eight that can wait and two that have alerts of their own.
+        # Every cause, also those of later versions, but for nine that can wait and two that have alerts of their own.
         expr: >-
-          rollway_node_troubles{rollway_cause!~"leader_unreachable|link_broken|follower_slow|clock_differs|cold_stalled|cold_behind|index_behind|leader_lacks_records|alert_rules_fail|deleted_early"} > 0
+          rollway_node_troubles{rollway_cause!~"leader_unreachable|link_broken|follower_slow|clock_differs|cold_stalled|cold_behind|index_behind|leader_lacks_records|replica_lacks_records|alert_rules_fail|deleted_early"} > 0
           unless (rollway_node_troubles{rollway_cause="disk_full"} and on (job, instance) rollway_storage_disk_free_space_alert == 2)
         for: 1m
         labels: {severity: critical}
@@ -40,7 +40,7 @@ groups:
             `rollway cluster health` and the node's log (cause={{ $labels.rollway_cause }}) have the details, and say what to do.
 
       - alert: RollwayNodeHindered
-        expr: rollway_node_troubles{rollway_cause=~"leader_unreachable|link_broken|follower_slow|clock_differs|cold_stalled|cold_behind|index_behind|leader_lacks_records|alert_rules_fail"} > 0
+        expr: rollway_node_troubles{rollway_cause=~"leader_unreachable|link_broken|follower_slow|clock_differs|cold_stalled|cold_behind|index_behind|leader_lacks_records|replica_lacks_records|alert_rules_fail"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:

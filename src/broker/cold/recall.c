@@ -11,9 +11,10 @@
 #include "batch/batch.h"
 #include "broker/cold/loads.h"
 #include "broker/cold/view.h"
+#include "broker/partition/troubles.h"
 #include "log/producers.h"
 
-enum { POLL_US = 10000, LOG_BYTES_MAX = 1 << 30 };
+enum { POLL_US = 10000, REPORT_AFTER_US = 2000000, LOG_BYTES_MAX = 1 << 30 };
 
 struct rw_cold_recall {
     struct rw_tier *tier; /* NULL: it ends with its job */
@@ -23,7 +24,7 @@ struct rw_cold_recall {
     struct rw_cold_view view;
     struct rw_producers seen;
     int64_t at, below; /* at -1: it waits for rows */
-    int64_t until_us;
+    int64_t began_us;
     int code;
     bool is_reading;
 };
@@ -41,6 +42,8 @@ void rw_tier_cancel_recall(struct rw_tier *t)
 {
     struct rw_cold_recall *r = t->recall;
     t->recall = NULL;
+    if (r)
+        rw_partition_trouble_end(t->partition, RW_TROUBLE_PRODUCERS_WAIT);
     if (r && r->is_reading)
         r->tier = NULL;
     else if (r)
@@ -133,7 +136,12 @@ static void go_on(struct rw_timer *timer)
         r->at = first_repeatable(p);
     if (r->at >= 0)
         r->at = rw_max(r->at, p->part.start);
-    if (rw_shard_now_us(r->shard) >= r->until_us && r->at < r->below) {
+    const int64_t waited_us = rw_shard_now_us(r->shard) - r->began_us;
+    if (waited_us >= REPORT_AFTER_US && p->part.role == RW_PART_LEADER)
+        rw_partition_trouble_begin(p, RW_TROUBLE_PRODUCERS_WAIT, "for at most ten minutes");
+    else
+        rw_partition_trouble_end(p, RW_TROUBLE_PRODUCERS_WAIT);
+    if (waited_us >= RW_PRODUCERS_SILENT_MS * 1000 && r->at < r->below) {
         rw_producers_clear(&r->seen); /* it would refuse the batches that follow */
         r->at = r->below;
     }
@@ -172,8 +180,7 @@ void rw_tier_recall(struct rw_tier *t)
                                              .timer.fire = go_on,
                                              .at = at,
                                              .below = p->part.local_start,
-                                             .until_us = rw_shard_now_us(p->shard) +
-                                                         RW_PRODUCERS_SILENT_MS * 1000};
+                                             .began_us = rw_shard_now_us(p->shard)};
         rw_producers_init(&t->recall->seen);
         rw_shard_hold(p->shard);
         rw_timer_start_in(p->shard->loop, &t->recall->timer, 0);

@@ -14,8 +14,15 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_LEADER_LACKS_RECORDS] =
         {"leader_lacks_records", RW_WARN,
          "a leader lacks old records, after early deletion or the loss of a segment",
-         "move the leadership to a replica that still has them, or "
+         "start the replicas that still have them, or "
          "delete them on all replicas with `rollway topic trim`"},
+    [RW_TROUBLE_REPLICA_LACKS_RECORDS] =
+        {"replica_lacks_records", RW_WARN, "a replica steps back because it lacks old records",
+         "wait until it is copied again, and make room on its disk if that does not happen"},
+    [RW_TROUBLE_PRODUCERS_WAIT] =
+        {"producers_wait", RW_WARN,
+         "idempotent producers wait while their lost state is read from the bucket",
+         "run `rollway cold check`, or move the leadership to another replica"},
     [RW_TROUBLE_METADATA_STALLED] = {"metadata_stalled", RW_WARN, "the metadata stands still",
                                      "look at this node's disk and its way to the controllers"},
     [RW_TROUBLE_SHARD_HANGS] = {"shard_hangs", RW_ERROR, "a shard hangs",

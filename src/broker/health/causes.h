@@ -38,6 +38,8 @@ enum rw_trouble {
     RW_TROUBLE_COLD_BEHIND,
     RW_TROUBLE_INDEX_BEHIND,
     RW_TROUBLE_LEADER_LACKS_RECORDS,
+    RW_TROUBLE_REPLICA_LACKS_RECORDS,
+    RW_TROUBLE_PRODUCERS_WAIT,
     RW_TROUBLE_COUNT
 };
 
@@ -52,7 +54,7 @@ struct rw_trouble_cause {
 static inline bool rw_trouble_is_warning(enum rw_trouble cause)
 {
     return cause == RW_TROUBLE_COLD_BEHIND || cause == RW_TROUBLE_INDEX_BEHIND ||
-           cause == RW_TROUBLE_LEADER_LACKS_RECORDS;
+           cause == RW_TROUBLE_LEADER_LACKS_RECORDS || cause == RW_TROUBLE_REPLICA_LACKS_RECORDS;
 }
 
 extern const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT];
