@@ -13,6 +13,7 @@
 #include "meta/decide.h"
 #include "sim/checks/cold.h"
 #include "sim/cluster/decay.h"
+#include "sim/cluster/trimming.h"
 #include "wire/error.h"
 
 static int64_t least(int64_t a, int64_t b)
@@ -528,6 +529,7 @@ void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s)
     for (size_t at = 0; s->partitions && (p = rw_partitions_each(s, &at));) {
         check_replica(n, p);
         rw_sim_decay_tend(n, p);
+        rw_sim_trimming_tend(n, p);
     }
     n->volume.reads = RW_SIM_AS_PROCESS;
 }

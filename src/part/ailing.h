@@ -3,6 +3,7 @@
  *
  *   the replica                                it leaves the in-sync set if
  *   leads, and cannot read, is stuck or alone  any other is in sync
+ *   leads, and lacks a follower's old records  the same
  *   leads on a node that is cut off            enough others are (rw_pace_enough())
  *   ails in any way, or its node is slow       the same
  *
@@ -23,8 +24,9 @@ enum rw_ailment {
     RW_AILMENT_NONE,
     RW_AILMENT_UNREADABLE,
     RW_AILMENT_UNWRITABLE,
-    RW_AILMENT_STUCK, /* its sync, or the opening of its log, does not end */
-    RW_AILMENT_ALONE  /* no follower takes its records */
+    RW_AILMENT_STUCK,    /* its sync, or the opening of its log, does not end */
+    RW_AILMENT_ALONE,    /* no follower takes its records */
+    RW_AILMENT_SHORTENED /* another replica has older records */
 };
 
 struct rw_ailing {

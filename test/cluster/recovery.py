@@ -937,7 +937,9 @@ def lead_without_the_first_segment(c, looks_deleted=False):
         epochs.write_text(f"0\n1\n0 {int(pathlib.Path(c[3].segments('t')[0]).stem)}\n")
     start(c, c[3])
     c.settled("t")
-    c.lead("t", {0: 3})
+    for node in (c[2], c[1]):  # or node 3 would hand over to one of them
+        node.stop()
+    until(lambda: c.partitions("t")[0].leader == 3, "node 3 does not lead")
 
 
 @scenario("followers keep the first segment that their leader has lost without a trace")
@@ -945,6 +947,7 @@ def _():
     c = Cluster()
     written = write_segments(c, "t")
     lead_without_the_first_segment(c)
+    start(c, c[1], c[2])
     c.write("t", ["after"])
     c.settled("t")
     c.lead("t", {0: 1})
@@ -957,7 +960,6 @@ def _():
     written = write_segments(c, "t")
     lead_without_the_first_segment(c, looks_deleted=True)  # or it would notice, and repair itself
     c[3].says("leader_lacks_records")
-    c[2].stop()
     change_an_epoch_and_remove_its_file(c[2], "t")
     with open(c[2].data + "/t-0/partition.metadata") as f:
         topic_id = f.read().split()[-1]

@@ -11,7 +11,7 @@ from itertools import count
 from kit import Cluster, batch, main, same, scenario, step, until, values
 from kit.ailments import FAIL, NO_SPACE, ailing, take
 from kit.bucket import Bucket
-from kit.health import is_healthy
+from kit.health import health, is_healthy, is_reported
 from kit.process import text_of
 from kit.relays import Relays
 
@@ -201,17 +201,31 @@ def _():
     is_healthy(c)
 
 
-@scenario("while tiering is off, a new leader's log starts at its first segment", long=True)
+@scenario("when tiering is switched off, a follower copies what it had only in the bucket")
 def _():
-    bucket = Bucket()
-    c, made, local_start = with_a_replica_that_began_behind_the_bucket(bucket)
+    c, made, _ = with_a_replica_that_began_behind_the_bucket(Bucket())
     c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
-    until(lambda: not bucket.records(), "the objects stay")
+    c[2].says("copying a log again")
+    until(lambda: glob.glob(f"{c[2].data}/t-0/{0:020}.log"), "it gets no first segment")
+    c.settled("t")
+    c.lead("t", {0: 2})
     same(made, values(c.read("t")))
     is_healthy(c)
-    with bucket.spoiled("away"):
-        c.lead("t", {0: 2})
-        same(made[local_start:], values(c.read("t")))
+
+
+@scenario("while tiering is off, a new leader deletes nothing that another replica has")
+def _():
+    bucket = Bucket()
+    c, made, _ = with_a_replica_that_began_behind_the_bucket(bucket)
+    c.configure("t", min_insync_replicas=2)  # so that node 2 cannot leave to be copied again
+    c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+    until(lambda: not bucket.records(), "the objects stay")
+    c[1].stop()
+    until(lambda: "wait for a replica" in str(health(c)), "health does not say why readers wait")
+    same(0, c.start_of("t"))
+    c[1].start()
+    until(lambda: c.partitions("t")[0].leader == 1, "node 2 does not hand over")
+    same(made, values(c.read("t")))
 
 
 @scenario("all replicas of a restored topic begin behind the objects of its source")
@@ -262,6 +276,7 @@ def _():
     with bucket.spoiled("away"):
         c[1].start()
         send_until("REQUEST_TIMED_OUT")
+        is_reported(c, c[1], "producers_wait")
         c[1].stop()
     c[1].start()
     same(0, send_until("NONE"), "the offset of the repetition")

@@ -90,6 +90,8 @@ static int16_t range_error(const struct rw_fetch *f, const struct rw_fetch_item 
                            const struct rw_partition *p)
 {
     const bool is_replica = f->follower >= 0 || f->any_replica;
+    if (!is_replica && item->offset < p->part.start && rw_shared_start_is_unsure(p))
+        return RW_KERR_NOT_LEADER_OR_FOLLOWER;
     if ((item->offset < p->part.start && f->follower < 0) || item->offset > p->part.end)
         return RW_KERR_OFFSET_OUT_OF_RANGE;
     if (!is_replica || (item->offset >= p->part.local_start && !is_beyond_comparing(f, item, p)))

@@ -13,6 +13,7 @@
 #include "broker/partition/cold.h"
 #include "broker/cold/find_time.h"
 #include "broker/partition/fan_out.h"
+#include "broker/partition/shared_start.h"
 #include "broker/metrics/metrics.h"
 
 enum {
@@ -138,6 +139,10 @@ static void offsets_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     if (!is_start && !rw_part_knows_high_watermark(&i->partition->part)) { /* KIP-207 */
         i->error = fan->req->header.api_version >= 5 ? RW_KERR_OFFSET_NOT_AVAILABLE
                                                      : RW_KERR_LEADER_NOT_AVAILABLE;
+        return;
+    }
+    if (item->timestamp != LATEST && rw_shared_start_is_unsure(i->partition)) {
+        i->error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
         return;
     }
     item->list[1] = i->partition->part.start;

@@ -411,13 +411,19 @@ static void headers_came(struct rw_folder *f)
         begin_behind_objects(v);
         return;
     }
-    const int64_t start = rw_max(proven_start(v), is_filled ? end_of_void_gaps(v) : 0);
-    if (start > p->part.start) {
+    const int64_t old_start = p->part.start, proven = proven_start(v);
+    const int64_t void_end = rw_max(proven, is_filled ? end_of_void_gaps(v) : 0);
+    rw_partition_trim_cold(p, rw_min(proven, rw_cold_deleted_below(&v->listing)));
+    rw_partition_trim_void(p, void_end);
+    if (p->part.start > old_start)
         rw_diag(p->shard->env->diag, RW_WARN, "cold",
                 "the log starts later than this replica knew: the first objects were deleted",
-                rw_kv_str("dir", p->dir), rw_kv_int("old_start", p->part.start),
-                rw_kv_int("start", start));
-        rw_partition_trim_cold(p, start);
+                rw_kv_str("dir", p->dir), rw_kv_int("old_start", old_start),
+                rw_kv_int("start", p->part.start));
+    /* They answer within moments as a rule. Uploads must not wait for one that is down. */
+    if (void_end > p->part.start && t->machine.failures < DOUBTS_MAX) {
+        end_survey(v, "other replicas may have the records of deleted objects");
+        return;
     }
     const struct rw_cold_surveyor s = surveyor_of(v);
     const bool is_whole =

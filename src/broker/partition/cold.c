@@ -155,6 +155,27 @@ static bool may_trim_void(const struct rw_partition *p)
     return p->part.role == RW_PART_LEADER || !p->shard->broker->bucket;
 }
 
+/* The order to disable tiering fixes the log start at the first segment of that moment's leader. A
+ * later leader cannot tell where that was. */
+static bool trims_void_alone(const struct rw_partition *p)
+{
+    const struct rw_meta_partition *m =
+        rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
+    const bool has_led_then =
+        m && m->leader_epoch == p->part.leader_epoch && p->cold.led_since < p->cold.floor - 1;
+    return may_trim_void(p) && (p->part.isr.n_followers == 0 || has_led_then);
+}
+
+void rw_partition_trim_void(struct rw_partition *p, int64_t below)
+{
+    if (trims_void_alone(p)) {
+        rw_partition_trim_cold(p, below);
+    } else if (may_trim_void(p) && below > rw_max(p->part.start, p->cold.awaited_void)) {
+        p->cold.awaited_void = below;
+        RW_TELL_LISTENERS(p, moved);
+    }
+}
+
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
 {
     int64_t void_end = 0;
@@ -170,7 +191,7 @@ void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
     p->cold.edition++;
     p->cold.copied_below = 0;
     keep_rows(p, p->part.start, INT64_MAX);
-    if (may_trim_void(p))
+    if (trims_void_alone(p)) /* an earlier leader may have uploaded them again */
         rw_partition_trim_cold(p, void_end);
 }
 
@@ -212,12 +233,11 @@ void rw_partition_cold_review(struct rw_partition *p)
 void rw_partition_trim_untiered(struct rw_partition *p)
 {
     const struct rw_tier_config *c = &p->config.tier;
-    if (!p->part.recovered || !rw_partition_has_cold(p) || c->is_enabled || p->rows ||
-        !may_trim_void(p))
+    if (!p->part.recovered || !rw_partition_has_cold(p) || c->is_enabled || p->rows)
         return;
     const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
     if (t && (t->untiered_at || c->deletes_on_disable))
-        rw_partition_trim_cold(p, p->part.local_start);
+        rw_partition_trim_void(p, p->part.local_start);
 }
 
 /* ---- recovery ---- */

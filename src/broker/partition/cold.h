@@ -78,6 +78,9 @@ RW_MUST int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_r
 void rw_partition_clip_rows(struct rw_partition *p, int64_t end);
 /* Objects with a lower stamp are void, and so are the records that only they have. */
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor);
+/* Disabling tiering has deleted this replica's only copy of the records below the offset. Moves the
+ * log start there, unless an earlier leader may have kept them: then it sets awaited_void. */
+void rw_partition_trim_void(struct rw_partition *p, int64_t below);
 /* While tiering is off, a leader's log starts at its first segment. */
 void rw_partition_trim_untiered(struct rw_partition *p);
 /* Moves the log start to `offset`, which is at most the local start. At rest too. */

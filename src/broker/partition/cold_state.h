@@ -19,6 +19,8 @@ struct rw_partition_cold {
     int64_t restored_end;          /* its entry of rollway.cold.restored.ends */
     int32_t restored_epoch;        /* or what that setting has for all partitions */
     uint32_t edition;              /* grows when rows change other than at their end */
+    int64_t led_since;             /* the metadata offset at which it learned of its leader epoch */
+    int64_t awaited_void;          /* a leader lacks the records below, and others may have them */
     /* What a follower has told its leader. Tiering may be enabled later in the same epoch. */
     int32_t seedable_from; /* in the leader epoch before it, an empty log takes no seed */
     int64_t fetch_offset;  /* of the last fetch with a log that was not empty */

@@ -200,3 +200,10 @@ void rw_disk_pressure_start(struct rw_disk_pressure *w, struct rw_shard *s)
     w->timer.fire = disk_timer_fired;
     rw_timer_start_in(s->loop, &w->timer, 0);
 }
+
+bool rw_partitions_have_room_for(const struct rw_shard *s, int64_t bytes)
+{
+    const struct rw_disk_pressure *d = &s->partitions->disk;
+    const int64_t room = rw_pressure_room(&d->config, d->space.total, d->space.available);
+    return rw_disk_shortfall_of(d->space.total, room - bytes) == 0;
+}

@@ -12,6 +12,7 @@
 #include "base/order.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
@@ -251,6 +252,10 @@ void rw_partition_assign(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_follower *old = p->part.isr.followers;
     event.kind = RW_PART_ASSIGNED;
+    if (event.leader_epoch != p->part.leader_epoch) {
+        p->cold.led_since = p->shard->view->offset;
+        p->cold.awaited_void = 0;
+    }
     rw_partition_step(p, event);
     rw_free(old);
     rw_partition_trim_untiered(p);

@@ -152,9 +152,12 @@ struct rw_partition {
         bool holds_log;          /* an attempt is running, and refers to the open log's segments */
         bool is_untried;         /* other replicas have not been asked in this leader epoch */
         bool is_awaited;         /* as a leader it serves nobody until the repair was tried */
-        bool may_lack_producers; /* their batches lie in it, and a replica is silent */
+        bool may_lack_producers; /* their batches lie in it, and a replica may have them */
         bool has_former;         /* log/reopen.h */
     } damage;
+    /* replica/prefix.c: in this leader epoch, no in-sync follower has shown older records. 0 is the
+     * first epoch, in which all replicas began alike. */
+    int32_t start_compared_epoch;
     struct rw_direct *direct; /* an append that a job writes; NULL: none */
     int direct_code;          /* of the last one */
     struct rw_gaps *gaps;     /* what this leader has refused, on any connection; NULL: nothing */

@@ -24,6 +24,13 @@ static inline bool rw_shared_start_follows(const struct rw_partition *p)
            (p->part.isr.n_followers == 0 || rw_shared_start(p) == p->part.start);
 }
 
+/* It leads without records that a follower may have, so it must not call them deleted yet. */
+static inline bool rw_shared_start_is_unsure(const struct rw_partition *p)
+{
+    return p->part.role == RW_PART_LEADER && !rw_shared_start_follows(p) &&
+           p->start_compared_epoch != p->part.leader_epoch;
+}
+
 void rw_shared_start_raise(struct rw_partition *p, int64_t offset);
 /* Before a recovery or truncation: raises it to `offset`, and keeps it there even if the log turns
  * out to start later. */

@@ -55,8 +55,9 @@ struct rw_store {
     struct rw_journal_recovery *journal_recovery; /* each shard holds it during its start */
     /* bits by enum rw_checkpoint: partitions moved since the file was written */
     atomic_uint unsaved;
-    _Atomic int64_t log_files;    /* descriptors that logs have, on all shards */
-    atomic_int compactions;       /* under way, on all shards */
+    _Atomic int64_t log_files; /* descriptors that logs have, on all shards */
+    atomic_bool is_refilling;  /* replica/prefix.c: one replica at a time claims the free space */
+    atomic_int compactions;    /* under way, on all shards */
     atomic_bool compaction_waits; /* a shard was refused one for log.cleaner.threads */
     atomic_bool unclean; /* something was not closed as it should: leave no clean-shutdown mark */
     _Atomic uint64_t *tidy; /* per shard: the removals of topics that it has finished; tidy.c */

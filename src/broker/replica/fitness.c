@@ -24,7 +24,9 @@ static const struct {
     [RW_AILMENT_UNREADABLE] = {RW_TROUBLE_LOG_FAILED, "a read fails or does not end"},
     [RW_AILMENT_UNWRITABLE] = {RW_TROUBLE_DISK_FULL, "a write finds no space"},
     [RW_AILMENT_STUCK] = {RW_TROUBLE_SYNC_OVERDUE, "its log is not opened or synced"},
-    [RW_AILMENT_ALONE] = {RW_TROUBLE_FOLLOWERS_CUT_OFF, "no follower takes its records"}};
+    [RW_AILMENT_ALONE] = {RW_TROUBLE_FOLLOWERS_CUT_OFF, "no follower takes its records"},
+    [RW_AILMENT_SHORTENED] = {RW_TROUBLE_REPLICA_LACKS_RECORDS,
+                              "another replica has older records"}};
 
 /* ---- beginning and end ---- */
 

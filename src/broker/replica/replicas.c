@@ -48,6 +48,7 @@ static int add_replica_state(struct rw_partition *p)
     rw_list_init(&r->reporting);
     rw_list_init(&r->for_epochs.link);
     rw_follower_init(&r->follower);
+    r->prefix.settled_epoch = r->prefix.led_epoch = -1;
     r->copy_number = p->shard->replicas->copy_number;
     r->is_renewed = r->copy_number > 0;
     p->replica = r;
@@ -63,6 +64,7 @@ static void drop_replica_state(struct rw_partition *p)
     rw_list_remove(&r->proposing);
     rw_list_remove(&r->misplaced);
     rw_fitness_forget(r);
+    rw_prefix_forget(r);
     rw_list_remove(&r->storing);
     rw_list_remove(&r->reporting);
     rw_list_remove(&r->for_epochs.link);
@@ -308,6 +310,7 @@ static void partition_moved(struct rw_partition *p)
         rw_errand_add(p->shard->replicas->proposals, &p->replica->proposing);
     rw_log_reports_check(p->replica);
     rw_former_check(p->replica);
+    rw_prefix_check(p->replica);
     if (p->replica->told_must_agree && !p->part.must_agree && p->replica->fetcher)
         rw_fetcher_changed(p->replica);
     if (!p->part.offline && !p->part.yields && !rw_part_is_short(&p->part) && !p->part.has_hole)

@@ -54,6 +54,17 @@ struct rw_replica {
         int64_t copied;   /* the sum of the followers' ends */
         bool has_lasted;
     } stranded;
+    struct rw_prefix { /* prefix.c */
+        struct rw_timer timer;
+        struct rw_prefix_round *round; /* NULL: it is not asking */
+        /* Nothing is left to do in this partition epoch and with this local start. */
+        int32_t settled_epoch;
+        int64_t settled_start;
+        int32_t led_epoch;
+        int64_t led_from; /* its local start when it first compared as the leader of that epoch */
+        bool holds_room;  /* rw_store.is_refilling */
+        bool is_reported; /* it waits for silent replicas */
+    } prefix;
     /* A leader's. */
     int64_t compared_broker_epoch; /* part/handback.h */
     struct rw_stepped_back {       /* overtaken.c: the latest follower that fetched in that state */
@@ -148,6 +159,13 @@ void rw_repair_forget(struct rw_partition *p);
 bool rw_repair_lost_segment(struct rw_partition *p);
 /* It may have become whole. */
 void rw_former_check(struct rw_replica *r);
+
+/* ---- prefix.c ---- */
+
+/* Its role or its log has changed. */
+void rw_prefix_check(struct rw_replica *r);
+/* The replica is about to go. */
+void rw_prefix_forget(struct rw_replica *r);
 
 /* ---- stored_starts.c ---- */
 
