@@ -182,6 +182,25 @@ def _():
         c[3].stop()
 
 
+@scenario("the lead passes two shortened replicas, and reaches the one with all records")
+def _():
+    c = Cluster(auto_leader_rebalance_enable="false")
+    c.create("logs", [(1, 2, 3)], min_insync_replicas=2, **SEGMENTS)
+    write(c, "logs", 2, 4)
+    c.reassign("logs", {0: [3, 2, 1]})
+    for node in c[2], c[3]:
+        node.stop()
+        for name in f"{0:020}.*", ".rollway-*":
+            for path in glob.glob(f"{node.data}/logs-0/{name}"):
+                os.remove(path)
+        with open(node.data + "/logs-0/leader-epoch-checkpoint", "w") as f:
+            f.write("0\n1\n0 1\n")
+        node.start()
+        c.settled("logs")
+    until(lambda: c.elect("logs", [0]) == {0: "NONE"}, "node 3 is not elected")
+    stays(lambda: c.start_of("logs") == 0, "consumers skip records that node 1 has", 2)
+
+
 @scenario("a shortened leader costs the other replicas nothing, also after the setting is removed")
 def _():
     c = Cluster(start=False, **KEYS)

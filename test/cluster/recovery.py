@@ -927,6 +927,7 @@ def _():
 
 
 def lead_without_the_first_segment(c, looks_deleted=False):
+    c.configure("t", min_insync_replicas=3)  # or node 3 would leave the ISR to be copied again
     c[3].stop()
     for path in glob.glob(c[3].segments("t")[0].replace(".log", ".*")):
         os.remove(path)
@@ -937,8 +938,9 @@ def lead_without_the_first_segment(c, looks_deleted=False):
         epochs.write_text(f"0\n1\n0 {int(pathlib.Path(c[3].segments('t')[0]).stem)}\n")
     start(c, c[3])
     c.settled("t")
-    for node in (c[2], c[1]):  # or node 3 would hand over to one of them
-        node.stop()
+    c[2].stop()  # or node 3 would hand over to one of the others
+    c.configure("t", min_insync_replicas=1)
+    c[1].stop()
     until(lambda: c.partitions("t")[0].leader == 3, "node 3 does not lead")
 
 

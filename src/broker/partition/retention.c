@@ -49,6 +49,8 @@ void rw_shared_start_review(struct rw_partition *p)
     isr->has_shared_start =
         !rw_partition_uses_bucket(p) && (is_held || isr->shared_start < p->part.start ||
                                          rw_partition_pressure_retention_ms(p) >= 0);
+    if (p->cold.awaited_void > p->part.start) /* replica/prefix.c reports that */
+        return;
     if (p->part.role != RW_PART_LEADER || rw_shared_start_follows(p))
         rw_partition_trouble_end(p, RW_TROUBLE_LEADER_LACKS_RECORDS);
     else

@@ -138,10 +138,16 @@ static void end_report(struct rw_replica *r)
     r->prefix.is_reported = false;
 }
 
-/* It leaves the ISR for a moment. Old records are not worth the last margin of a degraded one. */
-static bool can_resign(const struct rw_partition *p, const struct rw_meta_partition *m)
+/* It leaves the ISR for a moment, which a degraded partition cannot afford. A predecessor that has
+ * just resigned does not degrade it, because it returns when it is needed. Waiting for it would
+ * pass the lead between the two for ever. */
+static bool can_resign(const struct rw_prefix_round *round, const struct rw_meta_partition *m)
 {
-    return m->n_isr > rw_part_in_sync_min(&p->part) || m->n_isr == m->n_replicas;
+    int32_t at_hand = m->n_isr;
+    for (int32_t i = 0; i < m->n_replicas && round->silent < 0; i++)
+        at_hand += rw_directory_is_lost(m, i);
+    return m->n_isr > rw_part_in_sync_min(&round->replica->partition->part) ||
+           at_hand >= m->n_replicas;
 }
 
 static void conclude_as_leader(const struct rw_prefix_round *round,
@@ -159,7 +165,7 @@ static void conclude_as_leader(const struct rw_prefix_round *round,
     const int64_t lacked_below = awaits_void(p)               ? p->cold.awaited_void
                                  : rw_shared_start_follows(p) ? 0
                                                               : r->prefix.led_from;
-    if (round->least_in_sync_start < lacked_below && can_resign(p, m)) {
+    if (round->least_in_sync_start < lacked_below && can_resign(round, m)) {
         p->start_compared_epoch = -1;
         rw_fitness_ail(r, RW_AILMENT_SHORTENED);
         return;
