@@ -102,9 +102,10 @@ static void report_missing(struct rw_log *log, struct rw_range range)
             rw_kv_str("dir", log->dir), rw_kv_int("from", range.from),
             rw_kv_int("below", range.below));
     /* The missing records may be its newest, so retention must not go by the others. */
-    if (range.from >= log->segments[0]->base)
+    const bool follows_records = range.from >= log->segments[0]->base;
+    if (follows_records)
         log->segments[rw_log_segment_at(log, range.from)]->times_trusted = true;
-    if (log->is_replica) /* its aborted transactions may have gone with it */
+    if (log->is_replica || follows_records) /* its aborted transactions may have gone with it */
         rw_log_note_unread_producers(log, range.from);
 }
 

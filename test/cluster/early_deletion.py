@@ -160,24 +160,45 @@ def _():
         same([0, 0], [c.start_of("logs"), c[1].metric(DELETED)], "what the leader has deleted")
         step("DeleteRecords waits until the follower has stored it, though it lacks the records")
         same(("NONE", 1), c[1].delete_records("logs", 0, 1))
-        step("the follower crashes, and then leads")
+        step("the follower crashes, is elected, and hands over to a replica with all records")
         c[3].kill()
         assert "\nlogs 0 1\n" in text_of(c[3].data + "/log-start-offset-checkpoint")
         c[3].start()
-        c.lead("logs", {0: 3})
-        assert 1 < c.start_of("logs") < c.end("logs") == 20
+        c.settled("logs")
+        c.reassign("logs", {0: [3, 1, 2]})
+        until(lambda: c.elect("logs", [0]) == {0: "NONE"}, "it is not elected")
+        stays(lambda: c.start_of("logs") == 1, "consumers skip records that others have", 2)
+        c[3].says("cause=replica_lacks_records")
+        c.settled("logs")
         same(10, len(c.equal_replicas("orders")[0]))
-        until(lambda: "leader_lacks_records" in str(health(c)), "health does not warn")
-        step("the others keep their records through a restart, but DeleteRecords reaches them")
-        c[1].stop()
-        c[1].start()
+        step("with room on its disk, it is copied again")
+        c.configure("logs", min_insync_replicas=2)
+        os.remove(disk + "/other")
+        c[3].says("copying a log again")
         c.settled("logs")
         c.lead("logs", {0: 3})
-        same(("NONE", 2), c[3].delete_records("logs", 0, 2))
-        c.lead("logs", {0: 1})
-        same(2, c.start_of("logs"))
-        until(lambda: "leader_lacks_records" not in str(health(c)), "health still warns")
+        same(1, c.start_of("logs"))
+        until(lambda: "lacks_records" not in str(health(c)), "health still warns")
         c[3].stop()
+
+
+@scenario("the lead passes two shortened replicas, and reaches the one with all records")
+def _():
+    c = Cluster(auto_leader_rebalance_enable="false")
+    c.create("logs", [(1, 2, 3)], min_insync_replicas=2, **SEGMENTS)
+    write(c, "logs", 2, 4)
+    c.reassign("logs", {0: [3, 2, 1]})
+    for node in c[2], c[3]:
+        node.stop()
+        for name in f"{0:020}.*", ".rollway-*":
+            for path in glob.glob(f"{node.data}/logs-0/{name}"):
+                os.remove(path)
+        with open(node.data + "/logs-0/leader-epoch-checkpoint", "w") as f:
+            f.write("0\n1\n0 1\n")
+        node.start()
+        c.settled("logs")
+    until(lambda: c.elect("logs", [0]) == {0: "NONE"}, "node 3 is not elected")
+    stays(lambda: c.start_of("logs") == 0, "consumers skip records that node 1 has", 2)
 
 
 @scenario("a shortened leader costs the other replicas nothing, also after the setting is removed")

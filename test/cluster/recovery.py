@@ -927,6 +927,7 @@ def _():
 
 
 def lead_without_the_first_segment(c, looks_deleted=False):
+    c.configure("t", min_insync_replicas=3)  # or node 3 would leave the ISR to be copied again
     c[3].stop()
     for path in glob.glob(c[3].segments("t")[0].replace(".log", ".*")):
         os.remove(path)
@@ -937,7 +938,10 @@ def lead_without_the_first_segment(c, looks_deleted=False):
         epochs.write_text(f"0\n1\n0 {int(pathlib.Path(c[3].segments('t')[0]).stem)}\n")
     start(c, c[3])
     c.settled("t")
-    c.lead("t", {0: 3})
+    c[2].stop()  # or node 3 would hand over to one of the others
+    c.configure("t", min_insync_replicas=1)
+    c[1].stop()
+    until(lambda: c.partitions("t")[0].leader == 3, "node 3 does not lead")
 
 
 @scenario("followers keep the first segment that their leader has lost without a trace")
@@ -945,6 +949,7 @@ def _():
     c = Cluster()
     written = write_segments(c, "t")
     lead_without_the_first_segment(c)
+    start(c, c[1], c[2])
     c.write("t", ["after"])
     c.settled("t")
     c.lead("t", {0: 1})
@@ -957,7 +962,6 @@ def _():
     written = write_segments(c, "t")
     lead_without_the_first_segment(c, looks_deleted=True)  # or it would notice, and repair itself
     c[3].says("leader_lacks_records")
-    c[2].stop()
     change_an_epoch_and_remove_its_file(c[2], "t")
     with open(c[2].data + "/t-0/partition.metadata") as f:
         topic_id = f.read().split()[-1]
