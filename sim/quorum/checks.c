@@ -14,6 +14,7 @@ static struct {
     struct {
         int32_t epoch; /* the highest that it has named */
         int64_t committed;
+        const struct rw_qsim_batch *owed; /* committed when its disk was lost, until it votes */
         int incarnation;
         int8_t votes[RW_QSIM_EPOCHS];
     } nodes[RW_QSIM_NODES + 1];
@@ -34,6 +35,13 @@ void rw_qsim_disk_is_lost(const struct rw_qsim_disk *d)
 {
     seen.lost_disk = *d;
     memset(&seen.nodes[d->key.id], 0, sizeof(seen.nodes[0]));
+    seen.nodes[d->key.id].owed = seen.committed;
+}
+
+void rw_qsim_disk_is_rolled_back(const struct rw_qsim_disk *d)
+{
+    rw_qsim_disk_is_lost(d);
+    seen.nodes[d->key.id].owed = NULL;
 }
 
 /* ---- messages ---- */
@@ -143,6 +151,17 @@ static void check_leader(const struct rw_qsim_node *n)
                  seen.committed->mark.end);
 }
 
+/* The loss itself would need further faults, which few seeds have. */
+static void check_regained_vote(const struct rw_qsim_node *n)
+{
+    const struct rw_qsim_batch *owed = seen.nodes[n->id].owed;
+    if (!owed || n->raft.is_new)
+        return;
+    RW_SIM_CHECK(rw_qsim_log_has(n->disk.durable, owed),
+                 "lost: it may vote, and lacks committed records below %" PRId64, owed->mark.end);
+    seen.nodes[n->id].owed = NULL;
+}
+
 static bool has_voters_of_log(const struct rw_qsim_node *n)
 {
     const struct rw_raft_voters *due = n->disk.last->voters, *own = &n->raft.log.voters;
@@ -165,6 +184,7 @@ void rw_qsim_check_node(const struct rw_qsim_node *n)
                  r->ballot.epoch);
     if (r->role == RW_RAFT_LEADER)
         check_leader(n);
+    check_regained_vote(n);
     const bool is_same_run = seen.nodes[n->id].incarnation == n->incarnation;
     if (is_same_run && r->committed == seen.nodes[n->id].committed)
         return;

@@ -17,3 +17,5 @@ void rw_qsim_check_reply(const struct rw_qsim_node *n, const struct rw_qsim_mess
 void rw_qsim_check_replacement(const struct rw_qsim_node *n, const struct rw_qsim_batch *next);
 /* What it has acknowledged still counts. */
 void rw_qsim_disk_is_lost(const struct rw_qsim_disk *d);
+/* The same, but the node cannot notice the loss, and keeps its vote. */
+void rw_qsim_disk_is_rolled_back(const struct rw_qsim_disk *d);

@@ -17,6 +17,8 @@ static struct {
 
 static bool passes(const struct rw_qsim_message *m)
 {
+    if (m->request.kind == RW_RAFT_VOTE && m->request.is_new) /* it asks who is empty */
+        return true;
     if (m->request.kind == RW_RAFT_VOTE && m->asker != scene.star)
         return false;
     return (m->asker == scene.star || m->server == scene.star) &&

@@ -8,8 +8,8 @@ enum { NODE_1 = 1 << 1, NODE_2 = 1 << 2, NODE_3 = 1 << 3, NODE_4 = 1 << 4, NODE_
 enum { PATIENCE_MS = 60000 };
 
 static struct script {
-    int leader;         /* only messages from and to this node arrive */
-    unsigned electors;  /* nodes that get its Vote requests */
+    int leader;         /* only messages from and to this node arrive, but see `electors` */
+    unsigned electors;  /* nodes that get its Vote requests, and those of each other while new */
     unsigned unheard;   /* electors whose responses are lost */
     unsigned followers; /* nodes that exchange all other messages with it */
     int64_t fetch_min;  /* fetches from a lower offset are lost */
@@ -17,6 +17,9 @@ static struct script {
 
 static bool passes(const struct rw_qsim_message *m)
 {
+    const unsigned founders = script.electors | 1u << script.leader;
+    if (m->request.kind == RW_RAFT_VOTE && m->request.is_new)
+        return (founders >> m->asker & founders >> m->server & 1) != 0;
     if (m->asker != script.leader && m->server != script.leader)
         return false;
     const unsigned other = 1u << (m->asker + m->server - script.leader);
@@ -219,10 +222,12 @@ static void change_voters(enum rw_raft_event_kind kind, int id)
                  "no progress: the voters have not changed");
 }
 
+/* The node with the next id succeeds it. */
 static void replace_paused_leader(unsigned others)
 {
-    rw_qsim_node(1)->process.paused_until_us = rw_sim_now_us() + PATIENCE_MS * RW_SIM_MS;
-    elect((struct script){.leader = 2, .electors = others, .followers = others});
+    const int id = script.leader;
+    rw_qsim_node(id)->process.paused_until_us = rw_sim_now_us() + PATIENCE_MS * RW_SIM_MS;
+    elect((struct script){.leader = id + 1, .electors = others, .followers = others});
     rw_sim_world_run(10 * RW_SIM_SECOND);
 }
 
@@ -261,8 +266,20 @@ void rw_qsim_added_voter_meets_stale_leader(void)
 
 static void isolate_when_caught_up(struct rw_qsim_node *n, enum rw_raft_action_kind kind)
 {
-    if (n->id == 3 && kind == RW_RAFT_SAVE && !n->raft.is_new)
-        script.followers = NODE_2;
+    if (n->id == rw_qsim_plan.n_nodes && kind == RW_RAFT_SAVE && !n->raft.is_new)
+        script.followers &= ~(1u << n->id);
+}
+
+/* The last node loses its log and catches up, and the leader never hears that it has. */
+static void catch_up_unnoticed(void)
+{
+    struct rw_qsim_node *n = rw_qsim_node(rw_qsim_plan.n_nodes);
+    power_cycle(n);
+    rw_qsim_node_lose_log(n);
+    rw_qsim_plan.notice = isolate_when_caught_up;
+    rw_sim_world_run(5 * RW_SIM_SECOND);
+    rw_qsim_plan.notice = NULL;
+    RW_SIM_CHECK(!n->raft.is_new, "no progress: %d does not catch up", n->id);
 }
 
 /* Node 1 commits a record for the new node 3, and never hears that node 3 has caught up. That
@@ -272,24 +289,52 @@ void rw_qsim_voter_meets_stale_leader_twice(void)
     const unsigned others = NODE_2 | NODE_3;
     start_voters(3, -1);
     elect((struct script){.leader = 1, .electors = others, .followers = others});
-    power_cycle(rw_qsim_node(3));
-    rw_qsim_node_lose_log(rw_qsim_node(3));
-    rw_qsim_plan.notice = isolate_when_caught_up;
-    rw_sim_world_run(5 * RW_SIM_SECOND);
-    rw_qsim_plan.notice = NULL;
+    catch_up_unnoticed();
     replace_paused_leader(others);
     copy_stale_leader(3);
     heal_and_end();
 }
 
-static struct rw_qsim_message delayed_fetch;
+static void follow_resumed_leader(struct rw_qsim_node *n, int id)
+{
+    const struct rw_qsim_node *stale = rw_qsim_node(id);
+    script = (struct script){.leader = id};
+    rw_sim_world_run(stale->process.paused_until_us - rw_sim_now_us() - RW_SIM_MS);
+    script.followers = 1u << n->id;
+    rw_sim_world_run(3 * RW_SIM_SECOND);
+    RW_SIM_CHECK(n->disk.last == stale->disk.last,
+                 "no progress: %d does not copy the stale log of %d", n->id, id);
+}
+
+/* The same with node 2 as that leader. Node 5 first copies the log of node 1, which was replaced
+ * even earlier, so node 2 gets no fetch from offset 0. */
+void rw_qsim_voter_meets_two_stale_leaders(void)
+{
+    const unsigned last = NODE_4 | NODE_5, others = NODE_2 | NODE_3 | last;
+    start_voters(5, -1);
+    elect((struct script){.leader = 1, .electors = others, .followers = others});
+    replace_paused_leader(NODE_3 | last);
+    catch_up_unnoticed();
+    replace_paused_leader(last);
+    struct rw_qsim_node *n = rw_qsim_node(5);
+    power_cycle(n);
+    rw_qsim_node_lose_log(n);
+    follow_resumed_leader(n, 1);
+    follow_resumed_leader(n, 2);
+    RW_SIM_CHECK(n->raft.is_new, "lost: 5 may vote, and lacks committed records");
+    heal_and_end();
+}
+
+/* ---- requests from before the loss ---- */
+
+static struct rw_qsim_message delayed;
 
 static bool passes_but_first_fetch_of_3(const struct rw_qsim_message *m)
 {
     const bool is_current = m->request.epoch == rw_qsim_node(1)->raft.ballot.epoch;
     if (m->asker != 3 || m->server != 1 || m->request.kind != RW_RAFT_FETCH || !is_current)
         return passes(m);
-    delayed_fetch = *m;
+    delayed = *m;
     rw_qsim_weather.passes = passes;
     return false;
 }
@@ -300,7 +345,7 @@ static void serve_delayed_fetch(struct rw_sim_event *e)
     struct rw_qsim_message *m = rw_sim_new(sizeof(*m));
     RW_SIM_CHECK(rw_qsim_leads(stale) && rw_qsim_node(3)->disk.durable == stale->disk.last,
                  "no progress: 3 has not copied the stale log");
-    *m = delayed_fetch;
+    *m = delayed;
     rw_qsim_node_serve(stale, m);
 }
 
@@ -325,5 +370,48 @@ void rw_qsim_delayed_fetch_meets_stale_leader(void)
     struct rw_sim_event arrival = {.run = serve_delayed_fetch, .process = &stale->process};
     rw_sim_event_in(&arrival, stale->process.paused_until_us - rw_sim_now_us() + RW_SIM_SECOND);
     copy_stale_leader(3);
+    heal_and_end();
+}
+
+static bool passes_and_copies_vote(const struct rw_qsim_message *m)
+{
+    if (m->stage == RW_QSIM_REQUEST && m->asker == 1 && m->server == 3 &&
+        m->request.kind == RW_RAFT_VOTE && !m->request.is_pre_vote) {
+        delayed = *m;
+        rw_qsim_weather.passes = passes;
+    }
+    return passes(m);
+}
+
+static void serve_delayed_vote(struct rw_sim_event *e)
+{
+    struct rw_qsim_message *m = rw_sim_new(sizeof(*m));
+    *m = delayed;
+    rw_qsim_node_serve(rw_qsim_node(e->process->host), m);
+}
+
+/* A Vote request of the election that bootstrapped the cluster reaches node 3 after it has lost
+ * its log. If node 3 took that for a bootstrap, it would then elect node 1, which is behind. */
+void rw_qsim_delayed_vote_meets_empty_voter(void)
+{
+    const unsigned others = NODE_2 | NODE_3;
+    start_voters(3, -1);
+    rw_qsim_weather.passes = passes_and_copies_vote;
+    elect((struct script){.leader = 1, .electors = others, .followers = others});
+    RW_SIM_CHECK(rw_qsim_weather.passes == passes, "no progress: 3 is not asked for its vote");
+    elect((struct script){.leader = 2, .electors = NODE_3, .followers = NODE_3});
+
+    struct rw_qsim_node *n = rw_qsim_node(3);
+    power_cycle(n);
+    rw_qsim_node_lose_log(n);
+    script = (struct script){.leader = 1};
+    rw_sim_world_run(RW_SIM_SECOND);
+    struct rw_sim_event arrival = {.run = serve_delayed_vote, .process = &n->process};
+    rw_sim_event_in(&arrival, 0);
+    rw_sim_world_run(RW_SIM_SECOND);
+    RW_SIM_CHECK(n->raft.ballot.epoch == delayed.request.epoch, "no progress: 3 gets no request");
+    script = (struct script){.leader = 1, .electors = NODE_3, .followers = NODE_3};
+    rw_sim_world_run(20 * RW_SIM_SECOND);
+    RW_SIM_CHECK(n->raft.is_new, "lost: 3 may vote, and lacks committed records");
     heal_and_end();
 }

@@ -9,4 +9,6 @@ void rw_qsim_voter_restarts_during_catch_up(void);
 void rw_qsim_two_voters_are_empty(void);
 void rw_qsim_added_voter_meets_stale_leader(void);
 void rw_qsim_voter_meets_stale_leader_twice(void);
+void rw_qsim_voter_meets_two_stale_leaders(void);
 void rw_qsim_delayed_fetch_meets_stale_leader(void);
+void rw_qsim_delayed_vote_meets_empty_voter(void);

@@ -33,7 +33,7 @@ void rw_qsim_rolled_back(void)
     rw_qsim_node_kill(rolled_back, true);
 
     rw_sim_tell("the disk of %d is put back", rolled_back->id);
-    rw_qsim_disk_is_lost(&rolled_back->disk);
+    rw_qsim_disk_is_rolled_back(&rolled_back->disk);
     rolled_back->disk = snapshot;
     rw_sim_event_in(&behind->start, 0);
     rw_sim_event_in(&rolled_back->start, 0);

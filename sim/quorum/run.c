@@ -143,7 +143,9 @@ static uint64_t run_schedules(enum rw_level level)
                                               rw_qsim_two_voters_are_empty,
                                               rw_qsim_added_voter_meets_stale_leader,
                                               rw_qsim_voter_meets_stale_leader_twice,
-                                              rw_qsim_delayed_fetch_meets_stale_leader};
+                                              rw_qsim_voter_meets_two_stale_leaders,
+                                              rw_qsim_delayed_fetch_meets_stale_leader,
+                                              rw_qsim_delayed_vote_meets_empty_voter};
     uint64_t trace = 0;
     for (int is_e = 0; is_e < 2; is_e++) {
         rw_sim_world_begin(0, level);

@@ -136,7 +136,7 @@ static const struct rw_qsim_batch *first_batch_of(int id)
  *
  * A majority of empty voters cannot tell a silent voter that has records from one that was never
  * started. Unless founding_wait_us is -1, they are configured to bootstrap a cluster without it
- * (docs/operations/durability.md). So no other voter may then be empty, or become empty by
+ * (docs/operations/quorum.md). So no other voter may then be empty, or become empty by
  * truncating the batch of a failed bootstrap. */
 bool rw_qsim_may_lose_disk(void)
 {

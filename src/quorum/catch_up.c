@@ -4,7 +4,7 @@
  *
  * The leader may have been replaced without knowing it, and its successor may have made the node a
  * voter. So it withholds the offset until the others have committed a record that was written after
- * the node began to copy the log. A fetch from offset 0 may follow another loss, and starts over.
+ * the node's first fetch. Each first fetch may follow another loss, and starts the wait again.
  *
  * A fetch that the node sent before its loss can arrive late, and then says that it is not new.
  * That is true only of that fetch, and never of another one that the leader has counted or holds.
@@ -29,6 +29,13 @@ static bool is_from_new_voter(const struct rw_raft *r, const struct rw_raft_requ
     return q->is_new && r->log.voters_end >= 0;
 }
 
+/* A node lets a fetch wait only after this leader has answered an earlier one (follow.c). The
+ * offset would not tell: the node may have copied some records from another leader before. */
+static bool is_first_fetch(const struct rw_raft_request *q)
+{
+    return q->wait_us == 0;
+}
+
 /* A new voter counts for no majority. */
 static void note_voter(const struct rw_raft *r, struct rw_raft_peer *p,
                        const struct rw_raft_request *q)
@@ -38,7 +45,7 @@ static void note_voter(const struct rw_raft *r, struct rw_raft_peer *p,
         p->end = -1;
     if (!is_from_new_voter(r, q))
         p->new_at = -1;
-    else if (q->mark.end == 0)
+    else if (is_first_fetch(q))
         p->new_at = RW_RAFT_NEVER;
     else if (p->new_at < 0 || p->new_at == RW_RAFT_NEVER)
         p->new_at = rw_raft_end(r);
@@ -47,7 +54,7 @@ static void note_voter(const struct rw_raft *r, struct rw_raft_peer *p,
 /* A node that finds the table full, or whose entry is reused, gets an entry at a later fetch. */
 static void note_observer(struct rw_raft *r, const struct rw_raft_request *q)
 {
-    const bool is_copying = q->is_new && q->mark.end > 0 && !is_only_possible_leader(r);
+    const bool is_copying = q->is_new && !is_first_fetch(q) && !is_only_possible_leader(r);
     struct rw_raft_newcomer *oldest = r->newcomers.items;
     for (size_t i = 0; i < RW_COUNT(r->newcomers.items); i++) {
         struct rw_raft_newcomer *n = &r->newcomers.items[i];

@@ -66,14 +66,20 @@ void rw_raft_elect_poll(struct rw_raft *r, struct rw_raft_out *out)
     if (has_won(r) && r->role == RW_RAFT_CANDIDATE) {
         r->has_known_leader = true;
         rw_raft_lead_begin(r, out);
+    } else if (has_won(r) && r->is_new) {
+        rw_raft_found_regain_vote(r, r->settings.self.key, out);
+        rw_raft_become(r, RW_RAFT_UNATTACHED, 0, out);
     } else if (has_won(r)) {
-        r->is_new = false;
         /* Paper 5.2: each candidacy has a new epoch, and the candidate's own vote. */
         rw_raft_save(r, (struct rw_raft_ballot){r->ballot.epoch + 1, r->settings.self.key}, out);
         rw_raft_become(r, RW_RAFT_CANDIDATE, rw_raft_election_us(r), out);
     } else if (rw_raft_is_due(r, r->deadline_us)) {
-        if (count_votes(r) < rw_raft_majority(&r->log.voters))
+        /* An empty node that has waited to get its vote does not wait again for the same voters. */
+        if (count_votes(r) < rw_raft_majority(&r->log.voters) &&
+            (r->is_new || !rw_raft_is_unfounded(r)))
             r->most_since_us = RW_RAFT_NEVER;
+        for (size_t i = 0; i < r->n_peers; i++)
+            r->founding.has_agreed[i] = r->peers[i].has_granted;
         r->lost_elections += r->role == RW_RAFT_CANDIDATE && r->lost_elections < INT16_MAX;
         rw_raft_become(r, RW_RAFT_UNATTACHED, 1 + rw_raft_election_us(r) / 4, out);
     } else {
@@ -92,8 +98,10 @@ void rw_raft_elect_replied(struct rw_raft *r, struct rw_raft_peer *p, const stru
     if (!a)
         return;
     r->founding.is_ruled_out |= a->knows_records;
-    if (!a->error && a->is_granted && a->epoch == epoch) {
-        p->has_granted = true;
+    /* A new node asks only whether the others are empty. One that is new too grants nothing. */
+    const bool agrees = a->is_granted || (r->is_new && a->is_empty && a->leader < 0);
+    if (!a->error && agrees && a->epoch == epoch) {
+        p->has_granted = r->founding.has_agreed[p - r->peers] = true;
         if (rw_raft_is_unfounded(r))
             p->key.directory = a->directory;
     } else if (!is_hearsay) {
@@ -112,6 +120,14 @@ static int compare_with_own(const struct rw_raft *r, struct rw_raft_mark theirs)
     return (theirs.end > own.end) - (theirs.end < own.end);
 }
 
+/* The rival is up and has no leader either. */
+static void ask_again(struct rw_raft *r, struct rw_raft_key rival)
+{
+    struct rw_raft_peer *p = rw_raft_peer_of(r, rival);
+    if (p)
+        p->line.next_us = r->now_us;
+}
+
 static bool grant_pre_vote(struct rw_raft *r, const struct rw_raft_request *q,
                            struct rw_raft_out *out)
 {
@@ -125,9 +141,7 @@ static bool grant_pre_vote(struct rw_raft *r, const struct rw_raft_request *q,
         rw_raft_become(r, RW_RAFT_UNATTACHED, rw_raft_election_us(r) / 2, out);
         return true;
     }
-    struct rw_raft_peer *rival = rw_raft_peer_of(r, q->from.key);
-    if (rival) /* it has no leader either, so it is worth asking again */
-        rival->line.next_us = r->now_us;
+    ask_again(r, q->from.key);
     return false;
 }
 
@@ -138,7 +152,6 @@ static bool grant_vote(struct rw_raft *r, const struct rw_raft_request *q, struc
         return rw_raft_key_names(r->ballot.vote, q->from.key);
     if (r->leader >= 0 || compare_with_own(r, q->mark) < 0)
         return false;
-    r->is_new = false;
     rw_raft_save(r, (struct rw_raft_ballot){r->ballot.epoch, q->from.key}, out);
     rw_raft_become(r, RW_RAFT_UNATTACHED, rw_raft_election_us(r), out);
     return true;
@@ -153,12 +166,16 @@ int16_t rw_raft_elect_asked(struct rw_raft *r, const struct rw_raft_request *q,
     rw_raft_learn(r, q->epoch, RW_RAFT_NOBODY, NULL, out);
     r->founding.is_ruled_out |= q->mark.end > 0;
     out->reply.knows_records = r->founding.is_ruled_out || rw_raft_end(r) > 0;
+    out->reply.is_empty = rw_raft_end(r) == 0;
     out->reply.directory = r->settings.self.key.directory;
     /* KIP-853: the disk that was meant may have voted already. */
     if (q->to.id >= 0 && !rw_raft_is_self(r, q->to))
         return RW_KERR_INVALID_VOTER_KEY;
-    if (r->is_new && q->mark.end > 0) /* see found.c */
+    if (r->is_new) { /* see found.c */
+        if (out->reply.is_empty && q->mark.end == 0)
+            ask_again(r, q->from.key);
         return 0;
+    }
     out->reply.is_granted = q->is_pre_vote ? grant_pre_vote(r, q, out) : grant_vote(r, q, out);
     return 0;
 }

@@ -71,7 +71,7 @@ void rw_raft_follow_poll(struct rw_raft *r, struct rw_raft_out *out)
         rw_raft_send(r, &r->update, RW_RAFT_UPDATE_VOTER, &leader, out);
     if (!rw_raft_is_free(r, &r->fetch))
         return;
-    if (r->download.snapshot.end < 0) {
+    if (r->download.snapshot.end < 0) { /* the first fetch must not wait: see catch_up.c */
         rw_raft_send(r, &r->fetch, RW_RAFT_FETCH, &leader, out)->wait_us =
             r->has_fetched ? rw_raft_fetch_wait_us(r) : 0;
         return;

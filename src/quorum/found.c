@@ -1,15 +1,21 @@
 /*
  * New disks. A node cannot tell from its empty folder whether the cluster is new or its disk is.
- * If it is the disk, the votes and records that are gone may have been part of a majority. So:
+ * If it is the disk, the votes and records that are gone may have been part of a majority.
  *
- *   its log     the candidate's   it votes
- *   new         has records       no: first it copies what a leader has committed
- *   new, empty  is empty          yes: that founds a cluster, and so its disk has lost nothing
+ * So a new node neither votes nor becomes a candidate. It gets its vote only from responses to
+ * requests that it has sent since its start, which tell the epoch and the log as they are after
+ * the loss. A request that it receives proves nothing: it may be older than the cluster.
  *
- *   a candidate whose log is empty                            wins
- *   has the votes of all                                      at once
- *   has those of most, and nobody has told of records         after settings.founding_wait_us
- *   has heard of records anywhere                             only with the votes of all
+ *   it asks      the response                                  so
+ *   a leader     has a commit offset that covers the loss      it votes once it has copied that
+ *                (catch_up.c)
+ *   the voters   of each says that its log is empty            nothing was lost: it votes
+ *
+ * A node whose log is empty needs the same number of voters first to get its vote, and then to win
+ * the election that bootstraps the cluster:
+ *
+ *   all                                       at once
+ *   most, and nobody has told of records      after settings.founding_wait_us, if that is set
  */
 #include "quorum/raft_private.h"
 #include "quorum/stored.h"
@@ -61,13 +67,19 @@ const struct rw_raft_voters *rw_raft_found_voters(struct rw_raft *r)
 }
 
 /* Its old disk may have voted in this epoch, so that vote counts as given. */
+void rw_raft_found_regain_vote(struct rw_raft *r, struct rw_raft_key given_to,
+                               struct rw_raft_out *out)
+{
+    const bool may_have_voted = r->ballot.epoch > 0 && r->ballot.vote.id < 0;
+    r->is_new = false;
+    rw_raft_save(
+        r, (struct rw_raft_ballot){r->ballot.epoch, may_have_voted ? given_to : r->ballot.vote},
+        out);
+}
+
 void rw_raft_found_catch_up(struct rw_raft *r, struct rw_raft_out *out)
 {
-    if (!r->is_new || !r->has_fetched || r->leader_has_committed < 0 ||
-        r->committed < r->leader_has_committed)
-        return;
-    const struct rw_raft_key vote =
-        r->ballot.vote.id >= 0 ? r->ballot.vote : (struct rw_raft_key){.id = r->leader};
-    r->is_new = false;
-    rw_raft_save(r, (struct rw_raft_ballot){r->ballot.epoch, vote}, out);
+    if (r->is_new && r->has_fetched && r->leader_has_committed >= 0 &&
+        r->committed >= r->leader_has_committed)
+        rw_raft_found_regain_vote(r, (struct rw_raft_key){.id = r->leader}, out);
 }

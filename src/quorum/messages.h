@@ -31,11 +31,11 @@ struct rw_raft_reply {
     int16_t error; /* Kafka's */
     int32_t epoch, leader;
     struct rw_raft_address leader_at;
-    /* VOTE. The last two are our own: the voter's disk, and whether it has or has heard of records.
-     */
+    /* VOTE. The last three are our own: the voter's disk, whether it has or has heard of records,
+     * and whether its own log has none. */
     bool is_granted;
     struct rw_uuid directory;
-    bool knows_records;
+    bool knows_records, is_empty;
     /* FETCH: at most one of the next three. */
     struct rw_raft_mark diverging, snapshot;
     /* Answering: attach whole batches from the request's mark up to this offset, or fewer. Taking

@@ -168,6 +168,8 @@ struct rw_raft {
     /* found.c */
     struct {
         bool is_ruled_out; /* some node has records */
+        /* As log.voters, in this election or the last one. It tells the operator who is missing. */
+        bool has_agreed[RW_RAFT_VOTERS_MAX];
     } founding;
 
     /* follow.c */

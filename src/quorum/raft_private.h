@@ -51,10 +51,13 @@ void rw_raft_elect_replied(struct rw_raft *r, struct rw_raft_peer *p, const stru
 
 /* ---- found.c ---- */
 
-/* Whether so many votes are enough for a candidate whose log is empty. */
+/* Whether so many votes are enough for a node whose log is empty. */
 bool rw_raft_found_is_agreed(struct rw_raft *r, size_t votes);
 /* Of a candidate that has won: the voters for its first batch, or NULL. */
 const struct rw_raft_voters *rw_raft_found_voters(struct rw_raft *r);
+/* Of a new node. given_to: whom it counts as having voted for in this epoch. */
+void rw_raft_found_regain_vote(struct rw_raft *r, struct rw_raft_key given_to,
+                               struct rw_raft_out *out);
 /* Of a follower whose log is durable. */
 void rw_raft_found_catch_up(struct rw_raft *r, struct rw_raft_out *out);
 

@@ -260,6 +260,7 @@ static int16_t read_vote(struct rw_quorum_call *c, const struct rw_vote_response
     c->reply.is_granted = p->vote_granted;
     c->reply.directory = p->directory_id;
     c->reply.knows_records = p->knows_records;
+    c->reply.is_empty = p->is_empty;
     for (int32_t i = 0; i < m->n_node_endpoints; i++)
         note_endpoint(c, m->node_endpoints[i].node_id, m->node_endpoints[i].host,
                       m->node_endpoints[i].port);

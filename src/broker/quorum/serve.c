@@ -217,7 +217,8 @@ static int write_vote(struct rw_controller_request *a, const struct rw_raft_repl
                                                .leader_epoch = r->epoch,
                                                .vote_granted = r->is_granted,
                                                .directory_id = r->directory,
-                                               .knows_records = r->knows_records};
+                                               .knows_records = r->knows_records,
+                                               .is_empty = r->is_empty};
     m->e = (struct rw_vote_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
     *out = (struct rw_vote_response){.n_topics = 1,
                                      .topics = &m->t,
