@@ -18,9 +18,10 @@
  .doc = "An election without a winner is repeated after a random time between this value and "
         "twice this value. Apache Kafka's default is 1000."},
 {"rollway.quorum.founding.wait.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_CLUSTER,
- .unit = RW_UNIT_MS, .fallback = "15000", RANGE(-1, INT32_MAX), BROKER(quorum_founding_wait_ms),
- .doc = "Voters with empty data directories bootstrap a new cluster immediately if all of them "
-        "are up, or after this time if only a majority is. With -1, they wait for all voters."},
+ .unit = RW_UNIT_MS, .fallback = "-1", RANGE(-1, INT32_MAX), BROKER(quorum_founding_wait_ms),
+ .doc = "Time after which a majority of voters with empty data directories bootstraps a new "
+        "cluster without the others. With -1, they wait for all voters. Set it only for a first "
+        "start at which a voter is missing."},
 {"controller.listener.names", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_CLUSTER,
  .doc = "Names of the controller's listeners, which serve other nodes and admin tools, but no "
         "producers or consumers."},

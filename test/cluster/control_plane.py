@@ -38,7 +38,8 @@ def _():
     servers = ",".join(voter.split("@")[1] for voter in voters.split(","))
     as_in_kafka_4 = {"controller.quorum.voters": "", "controller.quorum.bootstrap.servers": servers}
     c[2].keys.update(as_in_kafka_4)
-    ways = {c[1]: "2 of the voters " + voters, c[2]: "NEW cluster, set controller.quorum.voters"}
+    ways = {c[1]: "It waits for " + voters.partition(",")[2] + ": start them",
+            c[2]: "NEW cluster, set controller.quorum.voters"}
     for node, way in ways.items():
         node.start()
         node.says("the start waits.*" + way)

@@ -82,7 +82,46 @@ def _():
     survives_the_loss_of(c, c[1])
 
 
-@scenario("two empty voters found a cluster only without the third, from which it is recovered")
+@scenario("voters without their volumes wait for the third, and name it")
+def _():
+    c = with_records()
+    c.kill()
+    for node in c[1], c[2]:
+        os.rename(node.data, node.data + ".volume")
+        node.start()
+    third = c[1].settings()["controller.quorum.voters"].split(",")[2]
+    for node in c[1], c[2]:
+        node.says(rf"the start waits.* seconds=(1[6-9]|[2-9]\d).*It waits for {third}: start them")
+        assert "rollway.quorum.founding.wait.ms=0" in node.get("/readyz")[1], "no way out is named"
+    same(["empty", "empty", "unreachable"], roles_told_by(c[1]), "the voters")
+    step("the volumes are mounted")
+    c.kill()
+    for node in c[1], c[2]:
+        shutil.rmtree(node.data)
+        os.rename(node.data + ".volume", node.data)
+        node.start()
+    c[3].start()
+    c.formed()
+    c.settled("t")
+    same(RECORDS, values(c.read("t")), "the records")
+
+
+@scenario("a majority bootstraps a cluster if it is told to, and the third voter joins later")
+def _():
+    c = Cluster(voters=3, start=False)
+    for node in c[1], c[2]:
+        node.keys["rollway.quorum.founding.wait.ms"] = 0
+        node.start()
+    c.formed()
+    c.create("early", [(1, 2)])
+    c[3].start()
+    c.formed()
+    c.create("t", SPREAD)
+    c.write("t", RECORDS)
+    survives_the_loss_of(c, c[1])
+
+
+@scenario("with a wait set, two empty voters found a cluster without the third, which recovers it")
 def _():
     c = with_records(rollway_quorum_founding_wait_ms=1000)
     c.create("elsewhere", [(1, 2)])

@@ -11,10 +11,8 @@ static const char *why_new_disk_waits(const struct rw_quorum *q)
     if (r->founding.is_ruled_out || rw_raft_end(r) > 0)
         return "this node has no vote until it has copied the metadata from a leader: start the "
                "other voters; if most have lost their data, see 'rollway cluster quorum recover'";
-    if (r->most_since_us == RW_RAFT_NEVER)
+    if (r->most_since_us == RW_RAFT_NEVER || r->settings.founding_wait_us < 0)
         return NULL;
-    if (r->settings.founding_wait_us < 0)
-        return "most voters are empty, and found a cluster when all have said that they are";
     return "most voters are empty, and will found a NEW cluster without the others after "
            "rollway.quorum.founding.wait.ms: if one of those has data, start it or stop this node";
 }
@@ -42,6 +40,29 @@ static void name_voters(const struct rw_raft_voters *voters, struct rw_buf *text
                       v->at.port);
 }
 
+static bool waits_for_all_voters(const struct rw_raft *r)
+{
+    return r->settings.founding_wait_us < 0 && rw_raft_is_unfounded(r) && rw_raft_is_voter(r) &&
+           !r->founding.is_ruled_out;
+}
+
+static void explain_bootstrap(const struct rw_raft *r, struct rw_buf *reasons)
+{
+    struct rw_raft_voters missing = {0};
+    for (size_t i = 0; i < r->log.voters.n; i++)
+        if (!r->founding.has_agreed[i] && r->log.voters.items[i].key.id != r->settings.self.key.id)
+            missing.items[missing.n++] = r->log.voters.items[i];
+    rw_buf_add_str(reasons, "this node has no metadata, and a new cluster needs all of its voters");
+    if (missing.n > 0) {
+        rw_buf_add_str(reasons, ". It waits for ");
+        name_voters(&missing, reasons);
+        rw_buf_add_str(reasons, ": start them, and let all voters reach each other");
+    }
+    rw_buf_add_str(reasons, ". If the cluster already exists, check that this node's volume is "
+                            "mounted. To bootstrap a new cluster with only a majority, restart "
+                            "those voters with rollway.quorum.founding.wait.ms=0\n");
+}
+
 void rw_quorum_explain_wait(const struct rw_quorum *q, struct rw_buf *reasons)
 {
     const struct rw_raft *r = &q->raft;
@@ -53,13 +74,10 @@ void rw_quorum_explain_wait(const struct rw_quorum *q, struct rw_buf *reasons)
                        "start its controllers or correct that key. For a NEW cluster, set "
                        "controller.quorum.voters=ID@HOST:PORT,... on all its controllers: that "
                        "takes the place of kafka-storage format --initial-controllers\n");
+    } else if (waits_for_all_voters(r)) {
+        explain_bootstrap(r, reasons);
     } else if (why) {
-        rw_buf_add_str(reasons, why);
-        if (!r->founding.is_ruled_out && rw_raft_end(r) == 0 && r->settings.founding_wait_us < 0) {
-            rw_buf_add_str(reasons, ". A new cluster needs all of its voters running: ");
-            name_voters(&r->log.voters, reasons);
-        }
-        rw_buf_add_u8(reasons, '\n');
+        rw_buf_printf(reasons, "%s\n", why);
     } else {
         rw_buf_printf(reasons, "%zu of the voters ", rw_raft_majority(&r->log.voters));
         name_voters(&r->log.voters, reasons);

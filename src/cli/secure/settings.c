@@ -139,7 +139,6 @@ void rw_secure_node_settings(const struct rw_secure_plan *p, int node, struct rw
     if (p->is_production)
         rw_buf_add_str(out, "\n# The rest of the production checklist\n"
                             "auto.create.topics.enable=false\n"
-                            "rollway.quorum.founding.wait.ms=-1\n"
                             "rollway.audit.topic=audit\n");
     out->failed |= folder.failed;
     rw_buf_deinit(&folder);

@@ -17,9 +17,6 @@ inter.broker.listener.name=BROKERS
 controller.listener.names=CONTROLLER
 {{- if .Values.kafkaControllers.servers }}
 controller.quorum.bootstrap.servers={{ join "," .Values.kafkaControllers.servers }}
-{{- else }}
-# Two pods with new volumes must not found a second cluster while the third is away.
-rollway.quorum.founding.wait.ms=-1
 {{- end }}
 num.partitions=3
 default.replication.factor={{ $copies }}

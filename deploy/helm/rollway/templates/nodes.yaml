@@ -19,7 +19,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # The first node alone never gets ready: it is no majority.
+  # The first node alone never gets ready: a new cluster needs all of its voters.
   podManagementPolicy: Parallel
   # Time for clients to find a node again before an update stops the next one.
   minReadySeconds: 10

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The commands and the first round. test/cluster/securing.py goes through all rounds under load.
 three_machines
-same 3 "$(rollway -b m1:9092 cluster health | grep -c 'checklist: auto.create.topics.enable=false, .*founding.wait.ms=-1, rollway.audit.topic$')"
+same 3 "$(rollway -b m1:9092 cluster health | grep -c 'checklist: auto.create.topics.enable=false, rollway.audit.topic$')"
 go_to 'rollway secure'
 run 'rollway secure'
 for machine in m1 m2 m3; do
