@@ -2,6 +2,7 @@
 #include "sim/run.h"
 
 #include "base/assert.h"
+#include "base/order.h"
 #include "sim/quorum/checks.h"
 #include "sim/quorum/deposed.h"
 #include "sim/quorum/figure8.h"
@@ -100,7 +101,10 @@ static size_t voters_without(const struct rw_raft_voters *voters, int except)
 static void cut_one_node(void)
 {
     const int64_t timeout_us = rw_qsim_plan.timeout_us;
-    rw_sim_world_run(5 * timeout_us); /* for the last late messages and changes */
+    /* The storm's last messages and changes may still cause an election: a fetch that a voter sent
+     * while it was new takes that voter out of the leader's majority until its next fetch. */
+    const int64_t in_flight_us = rw_qsim_weather.last_arrival_us - rw_sim_now_us();
+    rw_sim_world_run(rw_max(5 * timeout_us, in_flight_us + timeout_us));
     demand_progress(0);
     const struct rw_qsim_node *leader = rw_qsim_leader();
     if (!leader)

@@ -295,7 +295,9 @@ void rw_qsim_storm_end(void)
 {
     struct rw_qsim_weather *w = &rw_qsim_weather;
     rw_sim_tell("the storm is over");
-    *w = (struct rw_qsim_weather){.latency_us = w->latency_us, .batches_max = w->batches_max};
+    *w = (struct rw_qsim_weather){.latency_us = w->latency_us,
+                                  .batches_max = w->batches_max,
+                                  .last_arrival_us = w->last_arrival_us};
     rw_qsim_plan.notice = NULL;
     rw_sim_event_cancel(&storm.blow);
     rw_sim_event_cancel(&storm.aimed_blow);

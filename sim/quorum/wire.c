@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/order.h"
 
 struct call {
     struct rw_link link;
@@ -82,7 +83,7 @@ static void message_arrived(struct rw_sim_event *e)
 static void send_off(struct rw_qsim_message *take_message)
 {
     struct rw_qsim_message *m = take_message;
-    const struct rw_qsim_weather *w = &rw_qsim_weather;
+    struct rw_qsim_weather *w = &rw_qsim_weather;
     const int to = addressee_of(m)->id, from = m->asker + m->server - to;
     const int64_t cut_us = w->cut_until_us[from][to] - rw_sim_now_us();
     if (is_struck(w->lost) || (cut_us > 0 && rw_sim_chance(70)) || (w->passes && !w->passes(m))) {
@@ -93,7 +94,9 @@ static void send_off(struct rw_qsim_message *take_message)
                                ? rw_sim_spread(w->latency_us, 4 * rw_qsim_plan.timeout_us)
                                : rw_sim_between(w->latency_us / 8, w->latency_us);
     m->event = (struct rw_sim_event){.run = message_arrived};
-    rw_sim_event_in(&m->event, way_us + (cut_us > 0 ? cut_us : 0));
+    const int64_t delay_us = way_us + rw_max(cut_us, 0);
+    w->last_arrival_us = rw_max(w->last_arrival_us, rw_sim_now_us() + delay_us);
+    rw_sim_event_in(&m->event, delay_us);
 }
 
 static struct rw_qsim_message *copy_of(const struct rw_qsim_message *m)

@@ -24,7 +24,8 @@ extern struct rw_qsim_weather {
     unsigned lost, late, doubled, reset; /* of a thousand */
     int batches_max;                     /* in a reply */
     int64_t cut_until_us[RW_QSIM_NODES + 1][RW_QSIM_NODES + 1]; /* from, to */
-    bool (*passes)(const struct rw_qsim_message *m);            /* may be NULL */
+    int64_t last_arrival_us; /* of the messages sent so far; set by wire.c */
+    bool (*passes)(const struct rw_qsim_message *m); /* may be NULL */
 } rw_qsim_weather;
 
 /* A node that moves gets its port + RW_QSIM_PORT_STEP. */
