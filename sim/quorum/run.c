@@ -2,6 +2,7 @@
 #include "sim/run.h"
 
 #include "base/assert.h"
+#include "base/order.h"
 #include "sim/quorum/checks.h"
 #include "sim/quorum/deposed.h"
 #include "sim/quorum/figure8.h"
@@ -100,7 +101,10 @@ static size_t voters_without(const struct rw_raft_voters *voters, int except)
 static void cut_one_node(void)
 {
     const int64_t timeout_us = rw_qsim_plan.timeout_us;
-    rw_sim_world_run(5 * timeout_us); /* for the last late messages and changes */
+    /* The storm's last messages and changes may still cause an election: a fetch that a voter sent
+     * while it was new takes that voter out of the leader's majority until its next fetch. */
+    const int64_t in_flight_us = rw_qsim_weather.last_arrival_us - rw_sim_now_us();
+    rw_sim_world_run(rw_max(5 * timeout_us, in_flight_us + timeout_us));
     demand_progress(0);
     const struct rw_qsim_node *leader = rw_qsim_leader();
     if (!leader)
@@ -143,7 +147,9 @@ static uint64_t run_schedules(enum rw_level level)
                                               rw_qsim_two_voters_are_empty,
                                               rw_qsim_added_voter_meets_stale_leader,
                                               rw_qsim_voter_meets_stale_leader_twice,
-                                              rw_qsim_delayed_fetch_meets_stale_leader};
+                                              rw_qsim_voter_meets_two_stale_leaders,
+                                              rw_qsim_delayed_fetch_meets_stale_leader,
+                                              rw_qsim_delayed_vote_meets_empty_voter};
     uint64_t trace = 0;
     for (int is_e = 0; is_e < 2; is_e++) {
         rw_sim_world_begin(0, level);

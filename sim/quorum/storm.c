@@ -136,7 +136,7 @@ static const struct rw_qsim_batch *first_batch_of(int id)
  *
  * A majority of empty voters cannot tell a silent voter that has records from one that was never
  * started. Unless founding_wait_us is -1, they are configured to bootstrap a cluster without it
- * (docs/operations/durability.md). So no other voter may then be empty, or become empty by
+ * (docs/operations/quorum.md). So no other voter may then be empty, or become empty by
  * truncating the batch of a failed bootstrap. */
 bool rw_qsim_may_lose_disk(void)
 {
@@ -295,7 +295,9 @@ void rw_qsim_storm_end(void)
 {
     struct rw_qsim_weather *w = &rw_qsim_weather;
     rw_sim_tell("the storm is over");
-    *w = (struct rw_qsim_weather){.latency_us = w->latency_us, .batches_max = w->batches_max};
+    *w = (struct rw_qsim_weather){.latency_us = w->latency_us,
+                                  .batches_max = w->batches_max,
+                                  .last_arrival_us = w->last_arrival_us};
     rw_qsim_plan.notice = NULL;
     rw_sim_event_cancel(&storm.blow);
     rw_sim_event_cancel(&storm.aimed_blow);
