@@ -29,7 +29,7 @@ codecs = '-Wl,--whole-archive,-l:libzstd.a,-l:liblz4.a,-l:libdeflate.a,--no-whol
 watched = ['-Wl,--wrap=rw_partition_remove,--wrap=rw_decide_alter_partition,--wrap=rw_resume_store',
   '-Wl,--wrap=rw_log_roll,--wrap=rw_log_roll_at,--wrap=rw_log_roll_with_reserve,--wrap=rw_cleaner_task_start',
   '-Wl,--wrap=rw_journal_file_recycle,--wrap=rw_journal_file_delete,--wrap=rw_journal_note_append,--wrap=rw_sync_rounds_preferred',
-  '-Wl,--wrap=rw_log_save_aborted_of,--wrap=rw_log_check_range,--wrap=rw_gather_write,--wrap=rw_partition_failed']
+  '-Wl,--wrap=rw_log_save_aborted_of,--wrap=rw_batch_index_restore_header,--wrap=rw_gather_write,--wrap=rw_partition_failed']
 simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker],
   link_args: [watched, '-Wl,--wrap=rw_share_acquire', codecs])
 

@@ -1,8 +1,8 @@
 /*
  * A sync on an event loop stops all partitions of its shard, so the volume of a node that serves
  * refuses it. These are the exceptions, which the linker puts in between. All follow a full or bad
- * disk: the roll of a log that lacks its manifest or has damage at its end, the cut after a write
- * that has failed, and a reader's correction of a wrong epoch.
+ * disk: the roll of a log that has damage at its end, the cut after a write that has failed, and
+ * the restoration of a corrupt header.
  */
 #include "log/gather.h"
 #include "log/state.h"
@@ -14,7 +14,8 @@ __typeof__(rw_log_roll_at) __real_rw_log_roll_at, __wrap_rw_log_roll_at;
 __typeof__(rw_log_roll_with_reserve) __real_rw_log_roll_with_reserve,
     __wrap_rw_log_roll_with_reserve;
 __typeof__(rw_log_save_aborted_of) __real_rw_log_save_aborted_of, __wrap_rw_log_save_aborted_of;
-__typeof__(rw_log_check_range) __real_rw_log_check_range, __wrap_rw_log_check_range;
+__typeof__(rw_batch_index_restore_header) __real_rw_batch_index_restore_header,
+    __wrap_rw_batch_index_restore_header;
 __typeof__(rw_gather_write) __real_rw_gather_write, __wrap_rw_gather_write;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
@@ -71,11 +72,11 @@ int __wrap_rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s)
     return code;
 }
 
-int __wrap_rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size,
-                              int64_t below, struct rw_log_range *range)
+int __wrap_rw_batch_index_restore_header(struct rw_log *log, struct rw_segment *s,
+                                         const struct rw_entry *e, const uint8_t *header)
 {
     const bool refused = refuse_syncs_of_sound_disk();
-    const int code = __real_rw_log_check_range(log, s, size, below, range);
+    const int code = __real_rw_batch_index_restore_header(log, s, e, header);
     refuse_syncs(refused);
     return code;
 }
