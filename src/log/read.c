@@ -247,13 +247,12 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     ret_range->empty_below = found.batch.records_count ? 0 : rw_batch_last_offset(&found.batch) + 1;
     ret_range->more = end.more;
     ret_range->next_offset = end.more ? end.next_offset : stop;
-    if (ret_range->n < first || checks)
-        return ret_range->n < first ? RW_OK : rw_log_check_range(log, s, size, next, ret_range);
-    /* Without gaps, a reader can tell a corrupt offset itself. The metadata log needs its epochs.
-     */
-    return log->contiguous && !rw_log_is_metadata(log)
-               ? RW_OK
-               : rw_log_check_headers(log, s, size, next, ret_range);
+    if (ret_range->n < first)
+        return RW_OK;
+    /* Without gaps, a reader can tell a corrupt offset itself. Raft depends on every epoch. */
+    if (rw_log_is_metadata(log) || (!checks && !log->contiguous))
+        rc = rw_log_check_headers(log, s, size, next, ret_range);
+    return rc || !checks ? rc : rw_log_check_range(log, s, size, next, ret_range);
 }
 
 struct rw_segment *rw_log_hold(struct rw_log *log, int64_t offset, const struct rw_segment *after,
