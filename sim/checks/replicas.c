@@ -274,7 +274,7 @@ static void check_new_leader(struct rw_sim_history *h, int node, const struct rw
                 h->name, p->leader_epoch, p->start, p->end, p->high_watermark);
 }
 
-/* A leader may propose a follower and yield in the same turn. */
+/* A leader may propose a follower and lose its log in the same turn. */
 static void note_proposals(struct rw_sim_history *h, const struct rw_part *p)
 {
     for (int32_t i = 0; i < p->isr.n_followers; i++) {
@@ -492,7 +492,7 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     }
     if (part->role == RW_PART_LEADER && !rw_part_is_short(part))
         note_proposals(h, part);
-    if (part->role == RW_PART_LEADER && !rw_part_is_short(part) && !part->yields)
+    if (part->role == RW_PART_LEADER && !rw_part_is_short(part) && !part->needs_new_epoch)
         check_leader(h, part); /* the others serve nobody */
     /* What it has found on such a disk may have holes until the audit. Who reads from it meanwhile
      * is checked too. Under a lazy flush, a power cut can take tombstones that the leader has

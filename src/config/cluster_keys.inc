@@ -54,9 +54,9 @@
         "support it. After that, no node can be downgraded to a release without that level."},
 {"rollway.recovery.wait.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_RECOVERY, .unit = RW_UNIT_MS,
  .fallback = "15000", RANGE(0, INT32_MAX), BROKER(recovery_wait_ms),
- .doc = "If all replicas that may lead a partition are down or have restarted after a crash, the "
-        "controller waits this long for those that are down. It then elects the replica with the "
-        "most complete log, unless that log is known to have lost records."},
+ .doc = "A leader that is alone in the ISR resigns if no follower makes progress for this long, "
+        "although another candidate is running. After all voters were down, a majority waits a "
+        "third of this time for the others."},
 {"replica.lag.time.max.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_CLUSTER, .unit = RW_UNIT_MS,
  .fallback = "30000", RANGE(1, INT64_MAX), BROKER(replica_lag_ms),
  .doc = "Time that a follower may lag before it is removed from the ISR. A follower that is far "

@@ -43,17 +43,40 @@ static const char *add_brokers(struct rw_judging *j, const char *text, const int
     return rw_health_text(j, "%s (%s)", text, which);
 }
 
-/* If its log has lost records, no timeout ends the wait (meta/recovery.c). */
-static bool has_running_last_known(const struct rw_judging *j, const struct rw_meta_partition *p)
+static int32_t count_running_last_known(const struct rw_judging *j,
+                                        const struct rw_meta_partition *p)
 {
+    int32_t n = 0;
     for (int32_t i = 0; i < p->n_last_known; i++)
-        if (is_up(j, p->last_known[i]))
+        n += is_up(j, p->last_known[i]);
+    return n;
+}
+
+static bool has_candidate_down(const struct rw_judging *j, const struct rw_meta_partition *p)
+{
+    for (int32_t i = 0; i < p->n_replicas; i++)
+        if (rw_meta_is_candidate(p, p->replicas[i]) && !is_up(j, p->replicas[i]))
             return true;
     return false;
 }
 
+/* No timeout ends these waits (meta/recovery.c). NULL: no last known replica runs. */
+static const char *why_not_elected(const struct rw_judging *j, const struct rw_meta_partition *p)
+{
+    const int32_t running = count_running_last_known(j, p);
+    if (running == 0)
+        return NULL;
+    if (!has_candidate_down(j, p))
+        return "their logs are still being recovered, or lack committed records; if the records";
+    return running == 1 ? "the one that runs may have lost records, so its log must be compared "
+                          "with a second one; start any that are down; if they"
+                        : "no running one has proved its log complete; start any that are down; "
+                          "if they";
+}
+
 static const char *awaited_by(struct rw_judging *j, const struct rw_meta_partition *p)
 {
+    const char *why = why_not_elected(j, p);
     const char *text =
         add_brokers(j, "", p->isr, p->n_isr,
                     p->n_isr == 1 && is_up(j, p->isr[0])
@@ -61,12 +84,10 @@ static const char *awaited_by(struct rw_judging *j, const struct rw_meta_partiti
                         : "in sync");
     text = add_brokers(j, text, p->eligible, p->n_eligible, "eligible");
     text = add_brokers(j, text, p->last_known, p->n_last_known, "last known");
-    if (has_running_last_known(j, p))
-        text =
-            rw_health_text(j,
-                           "%s; start any that are down; if they or their records are permanently "
-                           "lost, `rollway cluster elect --unclean` accepts the loss",
-                           text);
+    if (why)
+        text = rw_health_text(
+            j, "%s; %s are permanently lost, `rollway cluster elect --unclean` accepts the loss",
+            text, why);
     return *text ? text
                  : add_brokers(j, "", p->replicas, p->n_replicas, "not known to be complete");
 }

@@ -9,7 +9,6 @@
 #include "meta/decide_private.h"
 #include "meta/once.h"
 #include "meta/plan.h"
-#include "meta/recovery.h"
 #include "meta/reports.h"
 #include "wire/error.h"
 
@@ -67,11 +66,6 @@ static int take_report(struct asked *a, struct rw_plan *p, const rw_log_report *
     if (log->log_state == RW_LOG_FAILED || (log->log_state == RW_LOG_UNFIT && leads) ||
         (log->log_state == RW_LOG_SHORT && p->recovery_state == RW_META_RECOVERED))
         rw_plan_doubt(p, a->broker_id);
-    /* It yields to a replica that has returned (part/handback.h), and the others are its copies. */
-    if (log->log_state == RW_LOG_SHORT && leads && p->recovery_state == RW_META_RECOVERED &&
-        rw_recovery_is_unconfirmed(p, log))
-        for (int32_t i = 0; i < p->replicas.n; i++)
-            rw_plan_doubt(p, p->replicas.id[i]);
     rw_plan_elect(p, RW_ELECT_IF_NEEDED);
     return rw_plan_finish(p, a->list);
 }

@@ -46,6 +46,26 @@ static int add_coming(const struct rw_roster *r, int32_t id, struct rw_meta_reco
     return RW_OK;
 }
 
+/* Its partitions have kept their candidates while it was unheard (plan.c), and commit nothing until
+ * those are released. Records may fail to be written, so the next heartbeat looks again. */
+static int release_candidates(const struct rw_roster *r, struct rw_session *leader,
+                              struct rw_meta_records *list)
+{
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&r->meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++) {
+            const struct rw_meta_partition *m = &t->partitions[i];
+            struct rw_plan p;
+            if (m->leader != leader->id || m->n_eligible + m->n_last_known == 0)
+                continue;
+            rw_plan_begin(&p, r->meta, r->policy, t, i);
+            if (rw_plan_finish(&p, list))
+                return RW_E_NOMEM;
+        }
+    leader->has_released_candidates = list->n == 0;
+    return RW_OK;
+}
+
 /* fenced 0: it begins to hand over. */
 static int add_change(const struct rw_roster *r, int32_t id, int8_t fenced,
                       struct rw_meta_records *list)
@@ -133,7 +153,7 @@ int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartb
     out->is_fenced =
         in->want_fence || in->n_offline_log_dirs > 0 || (b->fenced && !out->is_caught_up);
     if (out->is_fenced == b->fenced)
-        return RW_OK;
+        return s->has_released_candidates ? RW_OK : release_candidates(r, s, list);
     if (out->is_fenced)
         return rw_decide_fence(r, b->id, list);
     int rc = add_change(r, b->id, UNFENCE, list);

@@ -28,7 +28,7 @@ struct rw_meta_partition {
     int32_t n_adding, n_removing;     /* of the replicas, while a reassignment goes on */
     int32_t n_eligible, n_last_known; /* KIP-966; see plan.h */
     int32_t unclean_epoch;            /* no later leader epoch began with an unclean election */
-    int32_t unheard_epoch; /* the last whose leader was chosen without a replica's report, or 0 */
+    int32_t unheard_epoch;            /* the last whose election was in doubt (recovery.h), or 0 */
     int8_t recovery_state;
     int32_t *replicas, *isr, *adding, *removing, *eligible, *last_known;
     struct rw_uuid *directories; /* the data directory of each replica; zero: not known */

@@ -12,12 +12,10 @@
 #include "meta/links.h"
 
 #include "meta/plan.h"
-#include "meta/reports.h"
 
 enum {
-    SEEKS_US = 2000000,    /* a broker that starts asks too, but finds the leader at once */
-    MISSED_US = 10000000,  /* another replica may catch up meanwhile */
-    COMPARED_US = 5000000, /* for the reports of the others to arrive, before and after the wait */
+    SEEKS_US = 2000000,   /* a broker that starts asks too, but finds the leader at once */
+    MISSED_US = 10000000, /* another replica may catch up meanwhile */
     /* A seeker asks the voters in turn, and after each waits for the leader in vain. */
     SEEKER_SILENT_US = 10000000
 };
@@ -155,28 +153,6 @@ int32_t rw_links_count_seekers(const struct rw_sessions *all, int64_t now_us)
     return n;
 }
 
-static bool is_awaited(const struct rw_meta *meta, int32_t id)
-{
-    const struct rw_meta_topic *t;
-    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));) {
-        for (int32_t i = 0; i < t->n_partitions; i++) {
-            const struct rw_meta_partition *m = &t->partitions[i];
-            if (m->leader < 0 && m->n_last_known > 0 && rw_meta_is_candidate(m, id))
-                return true;
-        }
-    }
-    return false;
-}
-
-bool rw_links_is_seeker_awaited(const struct rw_sessions *all, const struct rw_meta *meta,
-                                int64_t now_us)
-{
-    for (size_t i = 0; i < all->n; i++)
-        if (is_seeker(&all->items[i], now_us) && is_awaited(meta, all->items[i].id))
-            return true;
-    return false;
-}
-
 /* A fenced broker stays a candidate only while too few others are in sync. One that has fallen
  * behind meanwhile is needed too, when another replica fails. */
 static bool is_missed_by(const struct rw_plan *p, int32_t id)
@@ -184,30 +160,20 @@ static bool is_missed_by(const struct rw_plan *p, int32_t id)
     return rw_meta_is_candidate(p->was, id) || rw_plan_has_too_few(p);
 }
 
-/* The next controller would begin anew to wait for the seeker's report, and so might every one. */
-static bool may_soon_do_without(const struct rw_plan *p, int64_t sought_us)
-{
-    return p->leader < 0 && p->last_known.n > 0 && rw_plan_has_reports(p) &&
-           sought_us < p->policy->reports->wait_us + COMPARED_US;
-}
-
-static bool is_missed(const struct rw_meta *meta, const struct rw_meta_policy *policy, int32_t id,
-                      int64_t sought_us)
+static bool is_missed(const struct rw_meta *meta, const struct rw_meta_policy *policy, int32_t id)
 {
     const struct rw_meta_topic *t;
     struct rw_plan plan;
-    bool is_needed = false;
     for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));) {
         for (int32_t i = 0; i < t->n_partitions; i++) {
             if (!rw_meta_has_id(t->partitions[i].replicas, t->partitions[i].n_replicas, id))
                 continue;
             rw_plan_begin(&plan, meta, policy, t, i);
-            if (may_soon_do_without(&plan, sought_us))
-                return false;
-            is_needed |= is_missed_by(&plan, id);
+            if (is_missed_by(&plan, id))
+                return true;
         }
     }
-    return is_needed;
+    return false;
 }
 
 bool rw_links_is_seeker_missed(const struct rw_sessions *all, const struct rw_meta *meta,
@@ -216,8 +182,7 @@ bool rw_links_is_seeker_missed(const struct rw_sessions *all, const struct rw_me
     for (size_t i = 0; i < all->n; i++) {
         const struct rw_session *s = &all->items[i];
         const int64_t sought_us = s->seeks_us - s->seeks_since_us;
-        if (still_seeks(s, now_us) && sought_us >= MISSED_US &&
-            is_missed(meta, policy, s->id, sought_us))
+        if (still_seeks(s, now_us) && sought_us >= MISSED_US && is_missed(meta, policy, s->id))
             return true;
     }
     return false;

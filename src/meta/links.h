@@ -26,9 +26,6 @@ RW_MUST int rw_links_take_seeker(struct rw_sessions *all, const struct rw_meta *
                                  int64_t now_us);
 /* Fenced brokers that have looked for this controller for a while, and still do. */
 int32_t rw_links_count_seekers(const struct rw_sessions *all, int64_t now_us);
-/* One of them has all records of a partition that may be given to a crashed replica without it. */
-bool rw_links_is_seeker_awaited(const struct rw_sessions *all, const struct rw_meta *meta,
-                                int64_t now_us);
 /* One has looked for long, and a partition still has too few in sync without it. */
 bool rw_links_is_seeker_missed(const struct rw_sessions *all, const struct rw_meta *meta,
                                const struct rw_meta_policy *policy, int64_t now_us);

@@ -194,6 +194,16 @@ static bool keeps_its_directory(const struct rw_plan *p, int32_t id)
             rw_uuid_eq(p->was->directories[i], directory_of(p, id)));
 }
 
+/* After a power failure of all nodes, the first broker to return leaves in-sync sets whose other
+ * members only seem to run. If it were no candidate then, an election might lack its second
+ * witness (recovery.c). The leader's first heartbeat ends this state (decide_heartbeat.c). */
+static bool is_leader_heard(const struct rw_plan *p)
+{
+    const struct rw_session *s =
+        p->policy->sessions ? rw_session_of(p->policy->sessions, p->leader) : NULL;
+    return p->leader >= 0 && (!s || s->is_heard);
+}
+
 /* Candidates outside of the in-sync set stay while nothing can be committed without them. */
 static void list_candidates(const struct rw_plan *p, struct rw_ids *eligible,
                             struct rw_ids *last_known)
@@ -201,7 +211,8 @@ static void list_candidates(const struct rw_plan *p, struct rw_ids *eligible,
     eligible->n = last_known->n = 0;
     if (p->recovery_state == RW_META_RECOVERING && p->leader >= 0)
         return;
-    if (p->isr.n > 0 && (!rw_plan_has_reports(p) || p->isr.n >= in_sync_min(p)))
+    if (p->isr.n > 0 &&
+        (!rw_plan_has_reports(p) || (!rw_plan_has_too_few(p) && is_leader_heard(p))))
         return;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const int32_t id = p->replicas.id[i];

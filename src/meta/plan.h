@@ -5,8 +5,9 @@
  *
  * - The leader is in sync, or there is none.
  * - Every candidate has had all committed records: a replica that is in sync; or eligible, since it
- *   left a set in which too few stayed to commit anything (KIP-966); or last known, which is either
- *   of these after a crash. Only the first two are taken at their word.
+ *   left a set in which too few stayed to commit anything (KIP-966), or whose leader this
+ *   controller had not heard yet; or last known, which is either of these after a crash. Only the
+ *   first two are taken at their word.
  * - A broker that is avoided (links.h) or in maintenance leads only if no other in sync can.
  * - The leader epoch grows with every other leader and every replica that goes (KIP-320).
  * - A replica counts as in sync only in the data directory where it got there (KIP-858).
@@ -31,7 +32,7 @@ struct rw_plan {
     int32_t leader;
     int8_t recovery_state;
     bool new_epoch;   /* also if the leader stays */
-    bool has_unheard; /* recovery has chosen the leader without the report of some replica */
+    bool has_unheard; /* see rw_recovery_is_in_doubt() */
     /* Brokers that this decision makes active and inactive: the image does not say so yet. */
     int32_t coming, going;
     /* A broker whose replica is in `directory` from now on. */

@@ -1,6 +1,16 @@
 /*
  * A last known replica had every committed record when it crashed, but its disk may have come back
- * with fewer: cut at a wrong byte, or from an old snapshot. So the logs are compared:
+ * with fewer: cut at a wrong byte, or from an old snapshot. Such a disk need not know of its loss,
+ * so one report proves nothing. A witness is a candidate that has reported its log and can be
+ * elected. Of two witnesses, one has every committed record unless both disks are faulty.
+ *
+ *   witnesses   other candidates that still have their log   the controller
+ *   two         any                                          compares the logs
+ *   one         none                                         compares the logs
+ *   one         some                                         waits, without a time limit
+ *
+ * Before it compares, it waits 3 s for the remaining replicas, whose reports matter only if a
+ * second disk is faulty or there is one candidate. Then:
  *
  * 1. A log is out if another one's high watermark proves that it lacks a committed record.
  * 2. Of the last known replicas that are left, the one with the latest record is taken. One that
@@ -11,24 +21,13 @@
  *    beyond its end; an unfit one only as in rule 2. Not so one that has missed an unclean
  *    election, nor one that would bring deleted records back while two last known replicas show no
  *    sign of a loss.
- * 4. After a leader has yielded (part/handback.h), its log may be out. Then any that is not takes
- *    its place on the same terms, since their reports may name no common epoch.
- * 5. Missing evidence proves nothing. A log whose epochs are unknown refutes no other, and a
+ * 4. Missing evidence proves nothing. A log whose epochs are unknown refutes no other, and a
  *    log that has lost records cannot stand in for a candidate that has not reported.
  *
  * "The latest record of all replicas" would lose records without any damage. Broker 1 leads in
  * epoch 1 and writes a; 2 leads in epoch 2, writes b at the same offset and is cut off; 1 leads in
  * epoch 3, and a is committed when 3 has copied it. The latest record is b. And if it was 2 that
  * cut b and copied a, its disk can be rolled back to b: then only 1's agreement with epoch 3 tells.
- *
- *   who is not heard of, or does not serve yet       is waited for
- *   nobody                                           not at all
- *   a replica that may lack committed records        3 s: it can only help by rule 1 or 3
- *   one that has them all                            rollway.recovery.wait.ms
- *   one that reports, and is still starting          four times as long
- *
- * Where the leader may have yielded (rule 4), any replica whose broker runs is waited for like one
- * that has all, and for 3 s at least: it does not get a second chance.
  */
 #include "meta/recovery.h"
 
@@ -36,7 +35,7 @@
 #include "meta/decide_private.h"
 #include "meta/reports.h"
 
-enum { SHORT_WAIT_US = 3000000, STARTING_FACTOR = 4, SILENT_US = 3 * RW_REPORT_EVERY_US };
+enum { WAIT_US = 3000000 };
 
 /* NULL: the process that runs as this broker has not reported. */
 static const struct rw_report *report_of(const struct rw_plan *p, int32_t id)
@@ -207,17 +206,6 @@ static int32_t count_sound_candidates(const struct rw_plan *p)
     return n;
 }
 
-bool rw_recovery_is_unconfirmed(const struct rw_plan *p, const rw_log_report *log)
-{
-    return p->was->unheard_epoch > 0 && latest_epoch(log) < p->was->unheard_epoch;
-}
-
-static bool overrules(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
-{
-    return rw_recovery_is_unconfirmed(p, b) && is_sound(a) && lacks_committed(p, b) &&
-           !lacks_committed(p, a);
-}
-
 /* Whatever b has is then in a too, or was never committed. Their reports may have no epoch in
  * common, because they omit those below the high watermark. */
 static bool has_committed_beyond(const rw_log_report *a, const rw_log_report *b)
@@ -228,41 +216,59 @@ static bool has_committed_beyond(const rw_log_report *a, const rw_log_report *b)
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
     return (!is_unfit(a) || has_what_it_lost(p, a, b)) && !predates_deleted(a, b) &&
-           (continues(a, b) || has_committed_beyond(a, b) || overrules(p, a, b)) &&
+           (continues(a, b) || has_committed_beyond(a, b)) &&
            (deleted_below(a) >= deleted_below(b) || count_sound_candidates(p) < 2);
 }
 
 /* ---- waiting ---- */
 
-static int64_t wait_for_us(const struct rw_plan *p, int32_t id, bool may_have_yielded)
+/* The log of a fenced broker cannot win, so its report must not let another log win. */
+static bool is_heard(const struct rw_plan *p, int32_t id)
 {
-    const struct rw_reports *all = p->policy->reports;
-    const struct rw_report *r = report_of(p, id);
-    const bool has_answered =
-        r && (r->log.log_state == RW_LOG_FAILED || (log_of(p, id) && rw_plan_is_eligible(p, id)));
-    if (has_answered || !rw_plan_has_its_disk(p, id))
-        return 0;
-    const bool may_have_overtaken = may_have_yielded && rw_plan_is_eligible(p, id);
-    if (!rw_meta_is_candidate(p->was, id) && !may_have_overtaken)
-        return all->wait_us < SHORT_WAIT_US ? all->wait_us : SHORT_WAIT_US;
-    const int64_t us = may_have_overtaken ? rw_max(all->wait_us, SHORT_WAIT_US) : all->wait_us;
-    return r && all->now_us - r->last_us < SILENT_US ? STARTING_FACTOR * us : us;
-}
-
-/* The time counts from the report of the one that would be elected. */
-static bool waits_for_others(const struct rw_plan *p, int32_t best)
-{
-    const int64_t waited_us = p->policy->reports->now_us - report_of(p, best)->first_us;
-    const bool may_have_yielded = rw_recovery_is_unconfirmed(p, log_of(p, best));
-    for (int32_t i = 0; i < p->replicas.n; i++)
-        if (waited_us < wait_for_us(p, p->replicas.id[i], may_have_yielded))
-            return true;
-    return false;
+    return log_of(p, id) && rw_plan_is_eligible(p, id);
 }
 
 static bool is_unheard(const struct rw_plan *p, int32_t id)
 {
-    return rw_plan_has_its_disk(p, id) && !log_of(p, id);
+    return rw_plan_has_its_disk(p, id) && !is_heard(p, id);
+}
+
+static bool has_failed(const struct rw_plan *p, int32_t id)
+{
+    const struct rw_report *r = report_of(p, id);
+    return r && r->log.log_state == RW_LOG_FAILED;
+}
+
+static bool is_awaited(const struct rw_plan *p, int32_t id)
+{
+    return is_unheard(p, id) && !has_failed(p, id);
+}
+
+/* The time counts from the report of the one that would be elected. */
+static bool has_waited(const struct rw_plan *p, int32_t best)
+{
+    return p->policy->reports->now_us - report_of(p, best)->first_us >= WAIT_US;
+}
+
+static bool waits_for_others(const struct rw_plan *p, int32_t best)
+{
+    for (int32_t i = 0; i < p->replicas.n; i++)
+        if (is_awaited(p, p->replicas.id[i]))
+            return !has_waited(p, best);
+    return false;
+}
+
+static bool lacks_second_witness(const struct rw_plan *p)
+{
+    int32_t witnesses = 0, awaited = 0;
+    for (int32_t i = 0; i < p->replicas.n; i++) {
+        const int32_t id = p->replicas.id[i];
+        if (!rw_meta_is_candidate(p->was, id))
+            continue;
+        witnesses += is_heard(p, id);
+        awaited += is_awaited(p, id);
+    }
+    return witnesses < 2 && awaited > 0;
 }
 
 /* A stored high watermark lags, so it may not show that the lost records were committed. */
@@ -271,10 +277,9 @@ static bool needs_unheard_candidate(const struct rw_plan *p)
     bool has_unheard = false;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const int32_t id = p->replicas.id[i];
-        const rw_log_report *log = log_of(p, id);
         if (!rw_meta_is_candidate(p->was, id))
             continue;
-        if (log && !is_short(log))
+        if (is_heard(p, id) && !is_short(log_of(p, id)))
             return false;
         has_unheard |= is_unheard(p, id);
     }
@@ -291,7 +296,7 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
         const int32_t id = p->replicas.id[i];
         if (!rw_ids_have(&p->last_known, id) || !rw_plan_is_eligible(p, id))
             continue;
-        is_expected |= wait_for_us(p, id, false) > 0;
+        is_expected |= is_awaited(p, id);
         if (log_of(p, id) && (best < 0 || is_better(p, log_of(p, id), log_of(p, best))))
             best = id;
     }
@@ -299,25 +304,29 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
         return is_expected ? RW_RECOVERY_WAITS : RW_NO_BROKER;
     if (waits_for_others(p, best))
         return RW_RECOVERY_WAITS;
+    if (lacks_second_witness(p) || needs_unheard_candidate(p))
+        return RW_NO_BROKER;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const int32_t id = p->replicas.id[i];
-        if (log_of(p, id) && rw_plan_is_eligible(p, id) && !has_missed_unclean_election(p, id) &&
+        if (is_heard(p, id) && !has_missed_unclean_election(p, id) &&
             takes_place_of(p, log_of(p, id), log_of(p, best)))
             best = id;
     }
-    return lacks_committed(p, log_of(p, best)) || needs_unheard_candidate(p) ? RW_NO_BROKER : best;
+    return lacks_committed(p, log_of(p, best)) ? RW_NO_BROKER : best;
 }
 
 bool rw_recovery_is_in_doubt(const struct rw_plan *p, int32_t chosen)
 {
     const rw_log_report *own = log_of(p, chosen);
     const bool is_proven = knows_epochs(own) && !is_short(own);
+    const bool is_confirmed = count_sound_candidates(p) >= 2;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const rw_log_report *other = log_of(p, p->replicas.id[i]);
         const bool has_more =
             other && other != own && rw_logs_agree_below(own, other) < other->log_end;
         /* An unfit log loses whatever it holds, and the winner may have been rolled back. */
-        if (is_unheard(p, p->replicas.id[i]) || (has_more && (!is_proven || is_unfit(other))))
+        if ((is_unheard(p, p->replicas.id[i]) && !is_confirmed) ||
+            (has_more && (!is_proven || is_unfit(other))))
             return true;
     }
     return false;
@@ -339,8 +348,7 @@ int32_t rw_recovery_choose_unclean(const struct rw_plan *p)
     bool is_expected = false;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const int32_t id = p->replicas.id[i];
-        const struct rw_report *r = report_of(p, id);
-        if (!rw_plan_can_take_office(p, id) || (r && r->log.log_state == RW_LOG_FAILED))
+        if (!rw_plan_can_take_office(p, id) || has_failed(p, id))
             continue;
         choices++;
         is_expected |= rw_plan_has_reports(p) && is_unheard(p, id);
@@ -349,8 +357,5 @@ int32_t rw_recovery_choose_unclean(const struct rw_plan *p)
     }
     if (choices < 2 || !is_expected)
         return best;
-    return log_of(p, best) &&
-                   p->policy->reports->now_us - report_of(p, best)->first_us >= SHORT_WAIT_US
-               ? best
-               : RW_RECOVERY_WAITS;
+    return log_of(p, best) && has_waited(p, best) ? best : RW_RECOVERY_WAITS;
 }

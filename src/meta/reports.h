@@ -16,7 +16,7 @@ enum rw_log_report_state {
     RW_LOG_KNOWN = 0,
     RW_LOG_PENDING = 1, /* it is being recovered */
     RW_LOG_FAILED = 2,
-    RW_LOG_SHORT = 3,   /* known, and it has lost records, or leads and yields */
+    RW_LOG_SHORT = 3,   /* known, and it has lost records, or needs a new leader epoch */
     RW_LOG_UNFIT = 4,   /* known, but it has a hole, or no follower could copy from it */
     RW_LOG_UNPROVEN = 5 /* its offsets are known, but its epochs are missing or may be wrong */
 };
@@ -45,8 +45,7 @@ struct rw_report {
 /* All zero is none. */
 struct rw_reports {
     struct rw_map partitions;
-    int64_t now_us;  /* of the latest report */
-    int64_t wait_us; /* rollway.recovery.wait.ms */
+    int64_t now_us; /* of the latest report */
     int64_t swept_us;
 };
 

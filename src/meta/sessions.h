@@ -19,6 +19,8 @@ struct rw_session {
     int64_t has_offset;   /* it has the metadata log up to and with this record */
     int64_t changed_at;   /* the end of the log after the last decision about it */
     struct rw_disk disk;  /* by its last heartbeat */
+    /* No partition that it leads still keeps a candidate because it was unheard. */
+    bool has_released_candidates;
     /* leader_drain.h */
     int64_t drain_id;   /* 0: it is not asked to drain */
     int64_t drained_id; /* from its last heartbeat; -1: its version cannot drain */

@@ -100,7 +100,7 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
     if (!same_epoch) {
         p->epoch_start = p->end;
         p->deleted = p->start;
-        p->yields = false;
+        p->needs_new_epoch = false;
     }
     /* One that was catching up has been told of records that only others have synced. */
     if (e->role == RW_PART_LEADER && p->is_outside && p->leader_epoch >= 0)
@@ -153,7 +153,7 @@ static void compare_with_failed_log(struct rw_part *p, int64_t end)
     p->has_lost |= end < (is_last ? p->durable : reported);
     if (end < reported)
         p->lost_below = rw_max(p->lost_below, reported);
-    p->yields |= is_leader && !is_alone(p) && end < p->end;
+    p->needs_new_epoch |= is_leader && !is_alone(p) && end < p->end;
 }
 
 /* Markers above the checkpoint may be on this replica alone. Their transactions begin above it
@@ -304,10 +304,6 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
     case RW_PART_LAG_CHECKED:
         if (leads(p))
             rw_isr_consider_shrinking(&p->isr, p->end, e->now_ms - e->lag_max_ms);
-        break;
-    case RW_PART_OVERTAKEN:
-        RW_ASSERT(p->role == RW_PART_LEADER);
-        p->yields = true;
         break;
     case RW_PART_PROPOSAL_SENT:
         p->isr.proposal = RW_PROPOSAL_SENT;

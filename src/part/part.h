@@ -62,7 +62,8 @@ struct rw_part {
     bool was_short; /* it lost some, and may still lack them; stored with the log */
     bool has_hole;  /* before its end, which only a new copy of the log can mend */
     bool must_agree;
-    bool yields;         /* leader: it takes no more records in this epoch; see handback.h */
+    /* Leader: its failed log came back shorter, so it takes no more records in this epoch. */
+    bool needs_new_epoch;
     int32_t in_sync_min; /* min.insync.replicas */
     int32_t agree_from;  /* the first leader epoch in which it may have to agree; 0: none */
     int32_t told_epoch;  /* the last whose leader has found that its log continues this one */
@@ -105,7 +106,6 @@ enum rw_part_event_kind {
     /* A leader's. */
     RW_PART_FETCHED,     /* follower, broker_epoch, copy_number, start, end */
     RW_PART_LAG_CHECKED, /* lag_max_ms */
-    RW_PART_OVERTAKEN,   /* a follower has more, and is to get the lead back */
     RW_PART_PROPOSAL_SENT,
     RW_PART_PROPOSAL_LOST, /* nobody knows whether it arrived */
     RW_PART_PROPOSAL_REFUSED

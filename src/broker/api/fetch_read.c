@@ -9,7 +9,6 @@
 #include "broker/metrics/traffic.h"
 #include "broker/partition/shared_start.h"
 #include "broker/replica/fitness.h"
-#include "broker/replica/overtaken.h"
 #include "broker/replica/throttle.h"
 #include "log/unsent.h"
 #include "meta/apache.h"
@@ -60,16 +59,6 @@ static bool check_divergence(struct rw_fetch_item *item, const struct rw_partiti
     }
     item->diverges = item->diverging_end < item->offset || item->diverging_epoch < item->last_epoch;
     return item->diverges;
-}
-
-static void spare_later_log(const struct rw_fetch *f, struct rw_fetch_item *item)
-{
-    const struct rw_follower_log log = {f->follower, f->follower_epoch, item->last_epoch,
-                                        item->offset};
-    if (f->follower < 0 || !rw_overtaken_by(item->base.partition, log))
-        return;
-    item->diverges = false;
-    item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }
 
 /* Of an epoch that ends at the log start, the log has forgotten where it really ended: a follower
@@ -157,10 +146,8 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     if (item->is_unchecked)
         return true; /* its epochs have to be read first */
     /* First of all: an offset beyond the end may be one that was cut off, which the epoch tells. */
-    if (check_divergence(item, p)) {
-        spare_later_log(f, item);
+    if (check_divergence(item, p))
         return false;
-    }
     item->base.error = range_error(f, item, p);
     if (item->base.error) { /* a follower has to start again where this log does */
         item->at.lacked = p->part.start - item->at.log_start;

@@ -50,7 +50,6 @@ struct rw_seekers {
     /* At the active one. */
     int resignations;
     int64_t resigned_us;
-    int64_t hurries_from_us; /* it may resign at once for one whose log is to be compared */
 };
 
 /* Decisions that wait for leaders to drain (planned_moves.c). */

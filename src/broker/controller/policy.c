@@ -78,7 +78,6 @@ int rw_controller_configure(struct rw_controller *c)
 {
     int rc = rw_view_overlay(c->broker->config, &c->image, &c->overlay);
     const struct rw_broker_config *b = rw_config_broker(settings_of(c));
-    c->reports.wait_us = b->recovery_wait_ms * 1000;
     c->policy = (struct rw_meta_policy){
         .default_partitions = b->num_partitions,
         .default_replication = (int16_t)b->default_replication_factor,

@@ -3,9 +3,6 @@
  * cannot tell them from dead ones. But they keep asking the other controllers who leads, and those
  * tell it so. One such broker may be the sick node itself. So the controller resigns for two, or
  * for one that a partition cannot do without.
- *
- * It does so at once, but only once, for one whose log is to be compared. The sick node may be this
- * one, with a disk that has lost records, and its replica would win if the other stayed unheard.
  */
 #include "base/backoff.h"
 #include "broker/controller/controller_private.h"
@@ -18,7 +15,6 @@ enum {
     /* Between two resignations of one node; it doubles, in case that no voter does better. */
     PAUSE_US = 4000000,
     PAUSE_MAX_US = 16 * PAUSE_US,
-    HURRY_EVERY_WAITS = 4, /* of rollway.recovery.wait.ms, so that one of them can run out */
     FORGOTTEN_US = 300000000
 };
 
@@ -111,12 +107,8 @@ int rw_seekers_take(struct rw_controller *c, const struct rw_broker_heartbeat_re
     const bool is_to_blame =
         n >= 2 || rw_links_is_seeker_missed(&c->sessions, &c->image, &c->policy, now_us);
     const bool pauses = s->resignations > 0 && now_us - s->resigned_us < pause_us;
-    const bool hurries =
-        now_us >= s->hurries_from_us && rw_links_is_seeker_awaited(&c->sessions, &c->image, now_us);
-    if (c->quorum.raft.log.voters.n < 2 || !(hurries || (is_to_blame && !pauses)))
+    if (c->quorum.raft.log.voters.n < 2 || !is_to_blame || pauses)
         return RW_OK;
-    if (hurries)
-        s->hurries_from_us = now_us + HURRY_EVERY_WAITS * c->reports.wait_us;
     s->resignations++;
     s->resigned_us = now_us;
     rw_diag(c->broker->env->diag, RW_WARN, "controller",

@@ -49,7 +49,7 @@ int16_t rw_partition_log_error(const struct rw_partition *p)
 int16_t rw_partition_error(const struct rw_partition *p)
 {
     return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part) && !p->direct &&
-                   !p->part.yields && !p->damage.is_awaited && !rw_partition_hides_log(p)
+                   !p->part.needs_new_epoch && !p->damage.is_awaited && !rw_partition_hides_log(p)
                ? rw_partition_log_error(p)
                : (int16_t)RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }

@@ -8,7 +8,7 @@
  *   follows, and has no room for what the leader sends   the same
  *   is not fit for its work (fitness.c)                  the same
  *   has a hole, and the set can do without it            the same, until it is being copied anew
- *   yields, and cannot report that (reports.c)           "lost", also as the last in sync
+ *   needs a new epoch, and cannot report (reports.c)     "lost", also as the last in sync
  *   works, and follows or is outside of the set          this broker's directory
  *
  * The last one in sync with another directory on record has a new disk and says nothing: it must
@@ -52,7 +52,7 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
         return false;
     const struct rw_uuid recorded = m->directories[at];
     const bool is_lost = rw_directory_is_lost(m, at);
-    if (p->part.yields && !rw_log_reports_are_possible(p)) {
+    if (p->part.needs_new_epoch && !rw_log_reports_are_possible(p)) {
         *ret_id = lost;
         return !is_lost;
     }
@@ -100,7 +100,7 @@ static bool leaves_as_spare(const struct rw_partition *p)
 {
     const enum rw_ailment ailment = p->replica->fitness.ailment;
     const bool has_more_than_enough = rw_isr_size(&p->part.isr) > rw_part_in_sync_min(&p->part);
-    return !p->part.offline && !p->part.yields && !p->part.has_hole &&
+    return !p->part.offline && !p->part.needs_new_epoch && !p->part.has_hole &&
            !rw_part_is_short(&p->part) &&
            (p->part.role != RW_PART_LEADER || !ailment || ailment == RW_AILMENT_UNWRITABLE ||
             (ailment == RW_AILMENT_ALONE && has_more_than_enough));

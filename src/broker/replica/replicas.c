@@ -310,7 +310,8 @@ static void partition_moved(struct rw_partition *p)
     rw_former_check(p->replica);
     if (p->replica->told_must_agree && !p->part.must_agree && p->replica->fetcher)
         rw_fetcher_changed(p->replica);
-    if (!p->part.offline && !p->part.yields && !rw_part_is_short(&p->part) && !p->part.has_hole)
+    if (!p->part.offline && !p->part.needs_new_epoch && !rw_part_is_short(&p->part) &&
+        !p->part.has_hole)
         return;
     excuse_if_failed(p->shard->replicas, p,
                      rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index));

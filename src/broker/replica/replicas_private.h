@@ -55,11 +55,6 @@ struct rw_replica {
         bool has_lasted;
     } stranded;
     /* A leader's. */
-    int64_t compared_broker_epoch; /* part/handback.h */
-    struct rw_stepped_back {       /* overtaken.c: the latest follower that fetched in that state */
-        int32_t leader_epoch;
-        int64_t broker_epoch, since_us;
-    } stepped_back;
     struct rw_link proposing;
     int64_t slowest;          /* the least end of a live follower at the last check of lag */
     struct rw_link misplaced; /* the controller has another directory on record than it should */

@@ -83,7 +83,7 @@ static bool has_to_report(const struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
     const bool is_trusted = !part->is_outside && !part->is_doubted;
-    return (part->role == RW_PART_NONE || part->yields ||
+    return (part->role == RW_PART_NONE || part->needs_new_epoch ||
             (is_trusted && (part->offline || rw_part_is_short(part))) || gives_up_the_lead(p) ||
             rw_fitness_should_hand_over(p->replica)) &&
            metadata_of(p);
@@ -175,7 +175,7 @@ static bool are_epochs_proven(const struct rw_partition *p)
 
 static enum rw_log_report_state state_of(const struct rw_partition *p)
 {
-    if (rw_part_is_short(&p->part) || p->part.yields)
+    if (rw_part_is_short(&p->part) || p->part.needs_new_epoch)
         return RW_LOG_SHORT;
     if (is_unfit(p))
         return RW_LOG_UNFIT;

@@ -83,6 +83,11 @@ static void a_wait_that_may_not_end_comes_with_advice(void **state)
         .leader = -1, .n_replicas = 3, .replicas = ids, .n_last_known = 2, .last_known = ids};
     finds("no_leader", "");
     assert_non_null(strstr(found.problems.of[0].text, "`rollway cluster elect --unclean`"));
+    assert_non_null(strstr(found.problems.of[0].text, "still being recovered"));
+    brokers[1].is_fenced = true;
+    finds("broker_down no_leader", "");
+    assert_non_null(strstr(found.problems.of[1].text, "must be compared with a second one; start"));
+    assert_non_null(strstr(found.problems.of[1].text, "`rollway cluster elect --unclean`"));
 }
 
 static void hidden_topics_are_counted(void **state)

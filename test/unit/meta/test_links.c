@@ -1,7 +1,6 @@
 /* Who is avoided as a leader when links are broken, and when brokers count as seekers. */
 #include "cluster.h"
 #include "meta/links.h"
-#include "meta/reports.h"
 
 /* A heartbeat that names these brokers. Returns whether its sender is told that it is avoided. */
 static bool cannot_reach(struct cluster *c, int32_t id, const char *others)
@@ -147,25 +146,6 @@ static void also_one_that_has_fallen_behind(void **test_state)
     assert_true(is_missed(c, 6));
 }
 
-static void but_not_before_the_logs_could_be_compared_without_it(void **test_state)
-{
-    struct cluster *c = *test_state;
-    struct rw_reports reports = {.wait_us = 15000000};
-    c->rig.policy.reports = &reports;
-    c->rig.policy.in_sync_min = 2;
-    commit(c, rw_meta_add_level(&c->rig.list, RW_LEVEL_TRUST));
-    assert_int_equal(alter_isr(c, "12"), 0);
-    crash(c, 2);
-    start(c, 2);
-    crash(c, 1);
-    assert_string_equal(state(c), "leader -1 epoch 1 replicas 123 isr 1 last known 2");
-    assert_false(rw_links_is_seeker_awaited(&c->sessions, &c->rig.meta, c->now_us));
-    for (int i = 0; i < 4; i++)
-        assert_false(is_missed(c, 6));
-    assert_true(rw_links_is_seeker_awaited(&c->sessions, &c->rig.meta, c->now_us));
-    assert_true(is_missed(c, 6));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,7 +157,6 @@ int main(void)
         WITH(three_brokers, a_seeker_is_fenced_and_keeps_asking),
         WITH(three_brokers, one_seeker_counts_when_a_partition_waits_for_it),
         WITH(three_brokers, also_one_that_has_fallen_behind),
-        WITH(three_brokers, but_not_before_the_logs_could_be_compared_without_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

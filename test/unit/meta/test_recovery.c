@@ -4,7 +4,7 @@
 #include "meta/plan.h"
 #include "meta/reports.h"
 
-enum { WAIT_S = 15 };
+enum { WAIT_S = 3 };
 
 static struct rw_reports reports;
 
@@ -12,8 +12,9 @@ static int two_must_be_in_sync(void **test_state)
 {
     const int rc = three_brokers(test_state);
     struct cluster *c = *test_state;
-    reports = (struct rw_reports){.wait_us = WAIT_S * INT64_C(1000000)};
+    reports = (struct rw_reports){0};
     c->rig.policy.reports = &reports;
+    c->rig.policy.sessions = &c->sessions;
     c->rig.policy.in_sync_min = 2;
     commit(c, rw_meta_add_level(&c->rig.list, RW_LEVEL_TRUST));
     return rc;
@@ -317,6 +318,8 @@ static void a_failed_log_that_is_called_lost_after_its_report_can_lead_again(voi
     assert_int_equal(assign(c, 3, rw_lost_directory()), 0);
     assert_int_equal(assign(c, 3, disk_of(c, 3)), 0);
     assert_int_equal(report(c, 3, "000", 3), -1);
+    restart(c, 2, false);
+    assert_int_equal(report(c, 2, "00", 2), -1);
     pass(WAIT_S);
     assert_int_equal(report(c, 3, "000", 3), 3);
 }
@@ -541,22 +544,6 @@ static void a_later_start_does_not_count_against_the_longest_log(void **test_sta
     assert_int_equal(report(c, 2, "00", 2), 3);
 }
 
-static void a_silent_candidate_is_waited_for_but_not_for_ever(void **test_state)
-{
-    struct cluster *c = *test_state;
-    stop_in_turn(c);
-    restart(c, 1, true);
-    (void)report(c, 1, "0", 1);
-    pass(10 * WAIT_S);
-    restart(c, 3, false);
-    assert_int_equal(report(c, 3, "00", 2), -1);
-    pass(WAIT_S - 1);
-    assert_int_equal(report(c, 3, "00", 2), -1);
-    pass(1);
-    assert_int_equal(report(c, 3, "00", 2), 3);
-    assert_string_equal(state(c), "leader 3 epoch 4 replicas 123 isr 3 eligible 2");
-}
-
 static void an_election_is_not_marked_if_all_have_reported(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -567,11 +554,12 @@ static void an_election_is_not_marked_if_all_have_reported(void **test_state)
     assert_int_equal(topic(c)->partitions[0].unheard_epoch, 0);
 }
 
-static void an_election_without_a_report_is_marked_in_snapshots_too(void **test_state)
+static void an_election_in_doubt_is_marked_in_snapshots_too(void **test_state)
 {
     struct cluster *c = *test_state;
     struct rig copy;
     all_crash(c);
+    (void)report(c, 2, "", 1);
     (void)report(c, 3, "0", 0);
     pass(WAIT_S);
     assert_int_equal(report(c, 3, "0", 0), 3);
@@ -602,34 +590,11 @@ static void report_short(struct cluster *c, int32_t id, int32_t latest_epoch)
             .log_state = RW_LOG_SHORT, .log_end = 2, .n_epoch_ends = 1, .epoch_ends = &last});
 }
 
-static void a_leader_that_yields_has_all_logs_compared_again(void **test_state)
+static void a_short_leader_is_doubted_alone(void **test_state)
 {
     struct cluster *c = *test_state;
     lead_without_the_first(c);
     report_short(c, 3, 0);
-    assert_string_equal(state(c), "leader -1 epoch 5 replicas 123 last known 23");
-    (void)report(c, 3, "00", 1);
-    (void)report(c, 2, "00", 1);
-    pass(WAIT_S - 1);
-    assert_int_equal(report(c, 3, "00", 1), -1);
-    assert_int_equal(report(c, 1, "000122", 6), 1); /* which names only epoch 2 */
-}
-
-static void a_returning_log_that_refutes_a_yielding_leader_need_not_be_longer(void **test_state)
-{
-    struct cluster *c = *test_state;
-    lead_without_the_first(c);
-    report_short(c, 3, 0);
-    (void)report(c, 3, "00", 1);
-    (void)report(c, 2, "00", 1);
-    assert_int_equal(report(c, 1, "01", 2), 1);
-}
-
-static void a_short_leader_that_has_written_is_doubted_alone(void **test_state)
-{
-    struct cluster *c = *test_state;
-    lead_without_the_first(c);
-    report_short(c, 3, 4);
     assert_int_equal(topic(c)->partitions[0].leader, 2);
 }
 
@@ -708,18 +673,6 @@ static void so_does_the_timeout_if_unclean_elections_are_enabled(void **test_sta
     assert_int_equal(topic(c)->partitions[0].leader, 3);
 }
 
-static void one_that_still_recovers_is_waited_for_longer(void **test_state)
-{
-    struct cluster *c = *test_state;
-    all_crash(c);
-    (void)report(c, 1, "0", 0);
-    (void)report(c, 3, "0", 0);
-    pass(2 * WAIT_S);
-    send_report(c, 2, (rw_log_report){.log_state = RW_LOG_PENDING});
-    assert_int_equal(report(c, 3, "0", 0), -1);
-    assert_int_equal(report(c, 2, "00", 0), 2);
-}
-
 static void a_report_ends_with_the_process_that_made_it(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -770,6 +723,154 @@ static void reports_that_are_not_renewed_are_forgotten(void **test_state)
     send_report(c, 2, (rw_log_report){.log_state = RW_LOG_PENDING});
     rw_reports_sweep(&reports);
     assert_int_equal(reports.partitions.n, 1);
+}
+
+static void change_controller(struct cluster *c)
+{
+    for (size_t i = 0; i < c->sessions.n; i++)
+        c->sessions.items[i] = (struct rw_session){
+            .id = c->sessions.items[i].id, .ends_us = c->now_us + SESSION_US, .has_offset = -1};
+}
+
+static void one_witness_waits_for_a_second_without_a_time_limit(void **test_state)
+{
+    struct cluster *c = *test_state;
+    stop_in_turn(c);
+    restart(c, 1, true);
+    restart(c, 3, false);
+    (void)report(c, 3, "00", 2);
+    pass(100);
+    assert_int_equal(report(c, 1, "0", 1), -1); /* no candidate, so no witness */
+    assert_int_equal(report(c, 3, "00", 2), -1);
+    restart(c, 2, false);
+    send_report(c, 2, (rw_log_report){.log_state = RW_LOG_PENDING});
+    pass(100);
+    assert_int_equal(report(c, 3, "00", 2), -1);
+    assert_int_equal(report(c, 2, "000", 2), 2);
+}
+
+static void two_witnesses_wait_briefly_for_the_third_replica(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 2, "0", 0);
+    (void)report(c, 3, "00", 0);
+    pass(WAIT_S - 1);
+    assert_int_equal(report(c, 3, "00", 0), -1);
+    pass(1);
+    assert_int_equal(report(c, 3, "00", 0), 3);
+    assert_int_equal(topic(c)->partitions[0].unheard_epoch, 0);
+}
+
+static void one_witness_is_enough_if_the_other_disk_was_replaced(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    c->disks[2]++;
+    restart(c, 2, false);
+    (void)report(c, 3, "00", 0);
+    pass(WAIT_S);
+    assert_int_equal(report(c, 3, "00", 0), 3);
+}
+
+static void one_witness_is_enough_if_the_other_log_has_failed(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    send_report(c, 2, (rw_log_report){.log_state = RW_LOG_FAILED});
+    (void)report(c, 1, "0", 0);
+    assert_int_equal(report(c, 3, "00", 0), 3);
+}
+
+static void a_fenced_broker_is_no_witness(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    crash(c, 2);
+    (void)report(c, 1, "0", 0);
+    (void)report(c, 3, "0", 0);
+    pass(100);
+    (void)report(c, 2, "000", 0);
+    assert_int_equal(report(c, 3, "0", 0), -1);
+    assert_false(heartbeat(c, 2, false).is_fenced);
+    assert_int_equal(topic(c)->partitions[0].leader, 2);
+}
+
+static void the_operator_can_do_without_a_second_witness(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    crash(c, 1);
+    crash(c, 2);
+    (void)report(c, 3, "00", 0);
+    pass(100);
+    assert_int_equal(report(c, 3, "00", 0), -1);
+    assert_int_equal(elect(c, UNCLEAN), 0);
+    assert_string_equal(state(c), "leader 3 epoch 4 replicas 123 isr 3 recovering");
+}
+
+static void a_power_failure_leaves_two_witnesses_if_one_node_never_returns(void **test_state)
+{
+    struct cluster *c = *test_state;
+    c->rig.policy.in_sync_min = 1;
+    change_controller(c);
+    restart(c, 2, false);
+    restart(c, 3, false);
+    crash(c, 1);
+    assert_string_equal(state(c), "leader -1 epoch 1 replicas 123 isr 1 last known 23");
+    (void)report(c, 2, "00", 0);
+    (void)report(c, 3, "0", 0);
+    pass(WAIT_S);
+    assert_int_equal(report(c, 2, "00", 0), 2);
+}
+
+static void a_failed_log_is_no_witness(void **test_state)
+{
+    struct cluster *c = *test_state;
+    change_controller(c);
+    restart(c, 2, false);
+    restart(c, 3, false);
+    crash(c, 1);
+    send_report(c, 2, (rw_log_report){.log_state = RW_LOG_FAILED});
+    (void)report(c, 3, "0", 0);
+    pass(100);
+    assert_int_equal(report(c, 3, "0", 0), -1);
+}
+
+static void a_fenced_broker_does_not_vouch_for_two_short_logs(void **test_state)
+{
+    struct cluster *c = *test_state;
+    change_controller(c);
+    for (int32_t id = 3; id >= 1; id--)
+        restart(c, id, false);
+    crash(c, 1);
+    report_short(c, 2, 0);
+    report_short(c, 3, 0);
+    pass(100);
+    assert_int_equal(report(c, 1, "000", 0), -1);
+    assert_false(heartbeat(c, 1, false).is_fenced);
+    assert_int_equal(topic(c)->partitions[0].leader, 1);
+}
+
+static void the_first_heartbeat_of_the_leader_releases_the_candidates(void **test_state)
+{
+    struct cluster *c = *test_state;
+    change_controller(c);
+    crash(c, 1);
+    assert_string_equal(state(c), "leader 2 epoch 1 replicas 123 isr 23 eligible 1");
+    (void)heartbeat(c, 3, false);
+    assert_int_equal(c->written, 0);
+    (void)heartbeat(c, 2, false);
+    assert_string_equal(state(c), "leader 2 epoch 1 replicas 123 isr 23");
+}
+
+static void a_leader_that_was_heard_keeps_no_spare_candidates(void **test_state)
+{
+    struct cluster *c = *test_state;
+    change_controller(c);
+    (void)heartbeat(c, 2, false);
+    crash(c, 1);
+    assert_string_equal(state(c), "leader 2 epoch 1 replicas 123 isr 23");
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, two_must_be_in_sync, end_reports)
@@ -887,19 +988,26 @@ int main(void)
         CASE(nor_for_a_log_that_was_cut_short),
         CASE(a_damaged_log_refutes_no_sound_one),
         CASE(a_later_start_does_not_count_against_the_longest_log),
-        CASE(a_silent_candidate_is_waited_for_but_not_for_ever),
+        CASE(one_witness_waits_for_a_second_without_a_time_limit),
+        CASE(two_witnesses_wait_briefly_for_the_third_replica),
+        CASE(one_witness_is_enough_if_the_other_disk_was_replaced),
+        CASE(one_witness_is_enough_if_the_other_log_has_failed),
+        CASE(a_fenced_broker_is_no_witness),
+        CASE(the_operator_can_do_without_a_second_witness),
+        CASE(a_power_failure_leaves_two_witnesses_if_one_node_never_returns),
+        CASE(a_failed_log_is_no_witness),
+        CASE(a_fenced_broker_does_not_vouch_for_two_short_logs),
+        CASE(the_first_heartbeat_of_the_leader_releases_the_candidates),
+        CASE(a_leader_that_was_heard_keeps_no_spare_candidates),
         CASE(an_election_is_not_marked_if_all_have_reported),
-        CASE(an_election_without_a_report_is_marked_in_snapshots_too),
-        CASE(a_leader_that_yields_has_all_logs_compared_again),
-        CASE(a_returning_log_that_refutes_a_yielding_leader_need_not_be_longer),
-        CASE(a_short_leader_that_has_written_is_doubted_alone),
+        CASE(an_election_in_doubt_is_marked_in_snapshots_too),
+        CASE(a_short_leader_is_doubted_alone),
         CASE(a_log_without_epochs_refutes_no_other),
         CASE(unproven_epochs_do_not_even_refute_an_unfit_log),
         CASE(followers_of_an_unproven_log_keep_what_they_truncate),
         CASE(a_short_log_is_not_elected_while_a_candidate_is_silent),
         CASE(an_unclean_election_ends_that_wait),
         CASE(so_does_the_timeout_if_unclean_elections_are_enabled),
-        CASE(one_that_still_recovers_is_waited_for_longer),
         CASE(a_report_ends_with_the_process_that_made_it),
         CASE(a_short_log_leads_only_by_an_unclean_election),
         CASE(an_unclean_election_takes_the_best_replica),

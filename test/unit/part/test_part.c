@@ -81,9 +81,9 @@ static struct rw_part after_failure(enum rw_part_role role, int64_t end)
 static void test_a_failed_log_that_comes_back_shorter(void **state)
 {
     (void)state;
-    assert_false(after_failure(RW_PART_LEADER, 10).yields);
-    assert_true(after_failure(RW_PART_LEADER, 9).yields);
-    assert_false(after_failure(RW_PART_FOLLOWER, 9).yields);
+    assert_false(after_failure(RW_PART_LEADER, 10).needs_new_epoch);
+    assert_true(after_failure(RW_PART_LEADER, 9).needs_new_epoch);
+    assert_false(after_failure(RW_PART_FOLLOWER, 9).needs_new_epoch);
     for (enum rw_part_role role = RW_PART_NONE; role <= RW_PART_FOLLOWER; role++) {
         assert_false(after_failure(role, 7).has_lost);
         assert_true(after_failure(role, 6).has_lost);
