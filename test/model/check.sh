@@ -33,6 +33,8 @@ case ${1:-} in
     ;;
 --long)
     check holds "a disk that is rolled back, and a reassignment" ROLL_BACK MOVE RECORDS=1
+    check holds "a controller that has not heard the leader" CUT NEW_CONTROLLER RECORDS=1
+    check fails "a replica that is no candidate is a witness" ROLL_BACK RECORDS=1 MISTAKE_ANY_WITNESS
     check holds "a log that has lost its epochs" LOSE_EPOCHS RECORDS=1
     check fails "a log without epochs refutes the others" LOSE_EPOCHS RECORDS=1 MISTAKE_UNKNOWN_DIFFERS
     check fails "a leader stores no agreement" ROLL_BACK RECORDS=1 MISTAKE_ONLY_FOLLOWERS_AGREE
@@ -42,6 +44,7 @@ case ${1:-} in
     ;;
 *)
     check holds "crashes, and a log that is cut" CUT RECORDS=1
+    check fails "one witness is enough" ROLL_BACK RECORDS=1 MISTAKE_ONE_WITNESS
     check fails "the latest record of all replicas wins" RECORDS=1 MISTAKE_LATEST_OF_ALL
     ;;
 esac

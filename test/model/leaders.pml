@@ -5,7 +5,7 @@
  *
  * The claim: whoever is elected has every committed record, and a deposed leader commits nothing
  * that its successor lacks. It holds with any number of crashes and silent replicas, and with one
- * disk that lies if the other replicas answer. check.sh names the variants and the mistakes.
+ * disk that lies, whoever answers. check.sh names the variants and the mistakes.
  */
 #ifndef RECORDS
 #define RECORDS 2
@@ -38,6 +38,7 @@
 
 /* The controller. */
 byte leader = 0, epoch = 1, replicas = 7, adding, isr = 7, eligible, last_known;
+bit is_new; /* it has not heard the leader */
 
 /* The disks. */
 byte logs[3 * RECORDS], ends[3], agreed[3];
@@ -100,7 +101,7 @@ inline take_members() {
     last_known = last_known & ~members & replicas;
     isr = members;
     if
-    :: SIZE(isr) >= IN_SYNC_MIN -> eligible = 0; last_known = 0
+    :: SIZE(isr) >= IN_SYNC_MIN && leader != NONE && !is_new -> eligible = 0; last_known = 0
     :: else
     fi
 }
@@ -180,9 +181,17 @@ inline recover() {
 }
 
 #define WAITS (leader == NONE)
-/* After a lie, a replica that has the records must be there to be heard. */
-#define MAY_RECOVER(answers) (WAITS && ((answers) & last_known) && \
-    (!has_lied || (((answers) & replicas) == replicas && !isr && !eligible)))
+#define CANDIDATES (isr | eligible | last_known)
+/* lacks_second_witness() */
+#if defined(MISTAKE_ONE_WITNESS)
+#define SUFFICE(answers) 1
+#elif defined(MISTAKE_ANY_WITNESS)
+#define SUFFICE(answers) (SIZE((answers) & replicas) >= 2 || !(CANDIDATES & ~(answers)))
+#else
+#define SUFFICE(answers) (SIZE((answers) & CANDIDATES) >= 2 || !(CANDIDATES & ~(answers)))
+#endif
+/* One that is in sync or eligible would be elected without a comparison. */
+#define MAY_RECOVER(answers) (WAITS && ((answers) & last_known) && !((answers) & (isr | eligible)) && SUFFICE(answers))
 
 /* ---- a broker ---- */
 
@@ -259,12 +268,16 @@ end:
 #ifdef LOSE_EPOCHS
     :: d_step { !has_lied && ends[_pid] > 0 -> has_lied = 1; cut(_pid, 1); LOG(_pid, 0) = UNKNOWN; register_after_crash(_pid) }
 #endif
-#ifdef ROLL_BACK
-    :: d_step { old_of == NONE && !has_lied && ends[_pid] > 0 -> old_of = _pid; old_end = ends[_pid]; old_mark = marks[_pid];
+#ifdef ROLL_BACK /* to any earlier state, and any number of times */
+    :: d_step { old_of == NONE -> old_of = _pid; old_end = ends[_pid]; old_mark = marks[_pid];
                 old_agreed = agreed[_pid]; old_log[0] = LOG(_pid, 0); old_log[RECORDS - 1] = LOG(_pid, RECORDS - 1) }
-    :: d_step { old_of == _pid -> has_lied = 1; ends[_pid] = old_end; marks[_pid] = old_mark; agreed[_pid] = old_agreed;
-                for (i : 0 .. RECORDS - 1) { LOG(_pid, i) = old_log[i]; old_log[i] = 0 };
-                old_of = NONE; old_end = 0; old_mark = 0; old_agreed = 0; register_after_crash(_pid) }
+    :: d_step { old_of == _pid -> ends[_pid] = old_end; marks[_pid] = old_mark; agreed[_pid] = old_agreed;
+                for (i : 0 .. RECORDS - 1) { LOG(_pid, i) = old_log[i] };
+                register_after_crash(_pid) }
+#endif
+#ifdef NEW_CONTROLLER /* release_candidates() */
+    :: d_step { _pid == 0 && !is_new -> is_new = 1 }
+    :: d_step { _pid == leader && is_new -> is_new = 0; members = isr; take_members() }
 #endif
 #ifdef MOVE /* from brokers 0 and 1 to brokers 1 and 2 */
     :: d_step { _pid == 2 && epoch == 1 && isr == 7 && !adding && replicas == 7 && !leads_in[0] && !ends[0] -> adding = 4; isr = 3 }
