@@ -520,7 +520,7 @@ def _():
 
 @scenario("a leader that could not read its producer state repairs it before writes resume")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=0)
+    c = Cluster()
     c.create("t", [(1, 2)], min_insync_replicas=2)
     write_batches(c)
     whole = content(c[1])

@@ -327,7 +327,7 @@ def _():
 
 @scenario("a running broker keeps a replica that was taken from it after an election without it")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=0)
+    c = Cluster()
     c.create("t", [(2, 1)], min_insync_replicas=1)
     c.write("t", RECORDS)
     c[1].pause()

@@ -184,7 +184,7 @@ def _():
 
 @scenario("a folder that is set aside is missed, also when the checkpoints are older than its log")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=3600000)
+    c = Cluster()
     written = write_segments(c, "t")
     stop_in_turn(c)
     change_the_topic_id(c[3], "t")
@@ -198,7 +198,7 @@ def _():
 
 @scenario("a folder that is gone is missed, also when its summary is damaged")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=3600000)
+    c = Cluster()
     c.create("t", [(1, 2, 3)])
     c.write("t", ["acknowledged"])
     stop_in_turn(c)
@@ -212,34 +212,43 @@ def _():
     is_whole_everywhere(c, "t", ["acknowledged"])
 
 
-@scenario("a loss is remembered across restarts, until the replica is in sync again")
+@scenario("a loss is remembered across restarts: two short logs wait for the third candidate")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=0)
-    written = {d: write_segments(c, d.__name__) for d in (cut_the_end, remove_the_folder)}
+    c = Cluster()
+    damages = cut_the_end, remove_the_folder
+    written = {d: write_segments(c, d.__name__, min_insync_replicas=3) for d in damages}
 
     def leaders():
         return {c.partitions(d.__name__)[0].leader for d in written}
 
     stop_in_turn(c)
-    for damage in written:
-        damage(c[3], damage.__name__)
-    write_file(c[3].data + "/replication-offset-checkpoint", "0\n0\n")
-    start(c, c[3])
+    for node in c[2], c[3]:
+        for damage in written:
+            damage(node, damage.__name__)
+        write_file(node.data + "/replication-offset-checkpoint", "0\n0\n")
+    start(c, c[2], c[3])
     until(lambda: leaders() == {-1}, "a short log leads")
     for end in (c[3].kill, c[3].stop):
         end()
         start(c, c[3])
-        stays(lambda: leaders() == {-1}, "a short log leads after a restart", 2)
-    start(c, c[1], c[2])
+        stays(lambda: leaders() == {-1}, "a short log leads after a restart", 5)
+    start(c, c[1])
     for damage, records in written.items():
         is_whole_everywhere(c, damage.__name__, records)
         c.settled(damage.__name__)
-    step("with its records back, node 3 needs no other replica after a crash")
+    step("with their records back, nodes 2 and 3 need no third replica after a crash")
     c[1].stop()
-    c[2].stop()
-    c[3].kill()
-    start(c, c[3])
-    until(lambda: leaders() == {3}, "node 3 still counts as short")
+    c.kill([c[2], c[3]])
+    start(c, c[2], c[3])
+    until(lambda: leaders() <= {2, 3}, "they still count as short")
+
+
+def lose_the_logs(node, *topics):
+    """It becomes a second witness that knows of its loss, but not of any committed record."""
+    node.stop()
+    for topic in topics:
+        remove_the_folder(node, topic)
+    write_file(node.data + "/replication-offset-checkpoint", "0\n0\n")
 
 
 def write_journal(node, topic, one_batch):
@@ -254,12 +263,11 @@ def write_journal(node, topic, one_batch):
 
 @scenario("a replica waits for the others if only its journal shows that it has lost records")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=0)
-    c.create("t", [(3, 2, 1)])
-    c.write("t", ["early"])
-    c[1].stop()
-    for value in "synced", "journaled":
+    c = Cluster()
+    c.create("t", [(3, 2, 1)], min_insync_replicas=3)
+    for value in "early", "synced", "journaled":
         c.write("t", [value])
+    lose_the_logs(c[1], "t")
     c[2].kill()
     c[3].kill()
     step("node 3 loses two batches, and its journal has only the second")
@@ -273,25 +281,24 @@ def _():
         write_file(f"{c[3].data}/{name}", "0\n0\n")
     start(c, c[1], c[3])
     c[3].says("records in the journal do not continue their log")
-    stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads", 1)
+    stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads", 5)
     c[3].kill()
     start(c, c[3])
-    stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads after a restart", 1)
+    stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads after a restart", 5)
     start(c, c[2])
     is_whole_everywhere(c, "t", ["early", "synced", "journaled"])
 
 
 @scenario("a replica waits for the others if it truncates a corrupt batch that no checkpoint knows")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=0)
+    c = Cluster()
     flipped = {"offset": 7, "length": 10, "epoch": 14}
     for topic in flipped:
-        c.create(topic, [(3, 2, 1)])
+        c.create(topic, [(3, 2, 1)], min_insync_replicas=3)
         c.write(topic, ["early"])
-    c[1].stop()
-    for topic in flipped:
         c.write(topic, ["corrupt"])
     c.write("offset", ["intact"])
+    lose_the_logs(c[1], *flipped)
     c[2].kill()
     c[3].kill()
     step("a bit flips in the second batch of each log on node 3")
@@ -304,7 +311,7 @@ def _():
         for path in glob.glob(f"{c[3].data}/{pattern}"):
             os.remove(path)
     start(c, c[1], c[3])
-    stays(lambda: all(c.partitions(t)[0].leader == -1 for t in flipped), "a short log leads", 1)
+    stays(lambda: all(c.partitions(t)[0].leader == -1 for t in flipped), "a short log leads", 5)
     for topic in flipped:
         c[3].says(f"the replica may lack committed records.*{topic}-0 offset=1")
     start(c, c[2])
@@ -612,8 +619,8 @@ def write_alone(leader):
 
 @scenario("a follower keeps committed records that its leader lacks, and can be elected")
 def _():
-    c = Cluster(rollway_recovery_wait_ms=0)
-    c.create("t", [(1, 2, 3)])
+    c = Cluster()
+    c.create("t", [(1, 2, 3)], min_insync_replicas=1)
     c.write("t", ["old"])
     c[3].pause()
     shutil.copytree(c[3].data, c[3].data + ".old")
@@ -624,7 +631,7 @@ def _():
     stop_in_turn(c)
     c[3].wipe()
     shutil.copytree(c[3].data + ".old", c[3].data, dirs_exist_ok=True)
-    step("the old disk leads, since nobody is waited for")
+    step("the old disk leads, since it is the only candidate")
     start(c, c[3])
     until(lambda: c.partitions("t")[0].leader == 3, "nobody leads")
     write_alone(c[3])
@@ -652,8 +659,8 @@ def with_an_old_disk_as_leader():
     """Nodes 1 and 2 are down with a record that no stored high watermark shows."""
     if options.controller != "rollway":
         raise Skip("Kafka's controller compares no logs")
-    c = Cluster(rollway_recovery_wait_ms=0, replica_high_watermark_checkpoint_interval_ms=3600000)
-    c.create("t", [(1, 2, 3)])
+    c = Cluster(replica_high_watermark_checkpoint_interval_ms=3600000)
+    c.create("t", [(1, 2, 3)], min_insync_replicas=1)  # so node 3 becomes the only candidate
     c.write("t", ["old"])
     c[3].pause()
     shutil.copytree(c[3].data, c[3].data + ".old")
@@ -671,32 +678,10 @@ def with_an_old_disk_as_leader():
     return c
 
 
-@scenario("a replica that was not heard gets the lead back from an old disk that wrote nothing")
-def _():
-    c = with_an_old_disk_as_leader()
-    start(c, c[1])
-    until(lambda: c.partitions("t")[0].leader == 1, "the old disk leads on")
-    start(c, c[2])
-    same(["old", "acknowledged"], values(c.equal_replicas("t")[0]), "the records")
-    is_healthy(c)
-
-
-@scenario("it also gets the lead back when a new disk has copied the old one meanwhile")
-def _():
-    c = with_an_old_disk_as_leader()
-    c[2].wipe()
-    start(c, c[2])
-    until(lambda: sorted(c.partitions("t")[0].isr) == [2, 3], "the new disk does not follow")
-    start(c, c[1])
-    same(["old", "acknowledged"], values(c.equal_replicas("t")[0]), "the records")
-    is_healthy(c)
-
-
 @scenario("a replica that was not heard keeps a copy of what an old disk makes it cut")
 def _():
     c = with_an_old_disk_as_leader()
     write_alone(c[3])
-    step("the second returns when the partition has no candidates any more")
     for node in (c[1], c[2]):
         start(c, node)
         until(lambda: node.id in c.partitions("t")[0].isr, f"{node} does not follow")
@@ -709,7 +694,7 @@ def _():
 
 
 def last_leader_loses_its_end(**settings):
-    c = Cluster(rollway_recovery_wait_ms=0)
+    c = Cluster()
     c.create("t", [(1, 2)], min_insync_replicas=1, **settings)
     c.write("t", ["before"])
     c[2].stop()
