@@ -14,7 +14,8 @@
  *
  * 1. A log is out if another one's high watermark proves that it lacks a committed record.
  * 2. Of the last known replicas that are left, the one with the latest record is taken. One that
- *    calls itself unfit comes last, unless it continues a log that may have lost committed records.
+ *    calls itself unfit comes last, unless it continues a log that may have lost committed records,
+ *    or is intact and may have committed records that the only other witness lacks.
  *    Where two have different records at one offset, an epoch with whose leader a log has agreed
  *    counts like a record of that epoch (part/part.h).
  * 3. Any other replica takes its place if its log is known to continue that one, or is committed
@@ -54,11 +55,17 @@ static const rw_log_report *log_of(const struct rw_plan *p, int32_t id)
                                                                                         : NULL;
 }
 
+/* The log of a fenced broker cannot win, so its report must not let another log win. */
+static bool is_heard(const struct rw_plan *p, int32_t id)
+{
+    return log_of(p, id) && rw_plan_is_eligible(p, id);
+}
+
 /* ---- comparing ---- */
 
 static bool is_unfit(const rw_log_report *log)
 {
-    return log->log_state == RW_LOG_UNFIT;
+    return log->log_state == RW_LOG_UNFIT || log->log_state == RW_LOG_UNREACHED;
 }
 
 static bool is_short(const rw_log_report *log)
@@ -186,6 +193,24 @@ static bool has_what_it_lost(const struct rw_plan *p, const rw_log_report *a,
     return continues(a, b) && may_have_lost_committed(p, b);
 }
 
+static int32_t count_sound_candidates(const struct rw_plan *p)
+{
+    int32_t n = 0;
+    for (int32_t i = 0; i < p->last_known.n; i++) {
+        const rw_log_report *log = log_of(p, p->last_known.id[i]);
+        n += is_heard(p, p->last_known.id[i]) && is_sound(log) && !lacks_committed(p, log);
+    }
+    return n;
+}
+
+/* A leader that its followers cannot reach has no faulty disk, so the other log may be the one. */
+static bool wins_though_unfit(const struct rw_plan *p, const rw_log_report *a,
+                              const rw_log_report *b)
+{
+    return has_what_it_lost(p, a, b) ||
+           (a->log_state == RW_LOG_UNREACHED && is_later(a, b) && count_sound_candidates(p) < 2);
+}
+
 static bool is_better(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
     const bool a_lacks = lacks_committed(p, a), b_lacks = lacks_committed(p, b);
@@ -193,17 +218,7 @@ static bool is_better(const struct rw_plan *p, const rw_log_report *a, const rw_
         return b_lacks;
     if (is_unfit(a) == is_unfit(b))
         return is_later(a, b);
-    return is_unfit(a) ? has_what_it_lost(p, a, b) : !has_what_it_lost(p, b, a);
-}
-
-static int32_t count_sound_candidates(const struct rw_plan *p)
-{
-    int32_t n = 0;
-    for (int32_t i = 0; i < p->last_known.n; i++) {
-        const rw_log_report *log = log_of(p, p->last_known.id[i]);
-        n += log && is_sound(log) && !lacks_committed(p, log);
-    }
-    return n;
+    return is_unfit(a) ? wins_though_unfit(p, a, b) : !wins_though_unfit(p, b, a);
 }
 
 /* Whatever b has is then in a too, or was never committed. Their reports may have no epoch in
@@ -221,12 +236,6 @@ static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, cons
 }
 
 /* ---- waiting ---- */
-
-/* The log of a fenced broker cannot win, so its report must not let another log win. */
-static bool is_heard(const struct rw_plan *p, int32_t id)
-{
-    return log_of(p, id) && rw_plan_is_eligible(p, id);
-}
 
 static bool is_unheard(const struct rw_plan *p, int32_t id)
 {

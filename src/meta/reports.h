@@ -16,9 +16,12 @@ enum rw_log_report_state {
     RW_LOG_KNOWN = 0,
     RW_LOG_PENDING = 1, /* it is being recovered */
     RW_LOG_FAILED = 2,
-    RW_LOG_SHORT = 3,   /* known, and it has lost records, or needs a new leader epoch */
-    RW_LOG_UNFIT = 4,   /* known, but it has a hole, or no follower could copy from it */
-    RW_LOG_UNPROVEN = 5 /* its offsets are known, but its epochs are missing or may be wrong */
+    RW_LOG_SHORT = 3,    /* known, and it has lost records, or needs a new leader epoch */
+    RW_LOG_UNFIT = 4,    /* known, but it has a hole, or no follower could copy from it */
+    RW_LOG_UNPROVEN = 5, /* its offsets are known, but its epochs are missing or may be wrong */
+    /* Unfit, but intact, and records above its high watermark may be committed. A leader never
+     * reports this. */
+    RW_LOG_UNREACHED = 6
 };
 
 enum { RW_REPORT_EVERY_US = 1000000 };

@@ -5,6 +5,7 @@ import shutil
 
 from kit import Cluster, main, same, scenario, stays, step, until, values
 from kit.health import is_healthy, is_named
+from kit.relays import Relays
 
 
 def start(c, *nodes):
@@ -17,9 +18,11 @@ def leader(c):
     return c.partitions("t")[0].leader
 
 
-def with_one_witness(rolls_back):
-    """Nodes 1 and 2 acknowledge a record and are killed. Nodes 2 and 3 return."""
-    c = Cluster(rollway_recovery_wait_ms=1000)
+def with_two_candidates_killed(rolls_back, **keys):
+    """Only nodes 1 and 2 have the record "new", and no stored high watermark covers it."""
+    c = Cluster(
+        rollway_recovery_wait_ms=1000, replica_high_watermark_checkpoint_interval_ms=3600000, **keys
+    )
     c.create("t", [(1, 2, 3)])
     c.write("t", ["old"])
     c[3].stop()
@@ -32,6 +35,11 @@ def with_one_witness(rolls_back):
     if rolls_back:
         c[2].wipe()
         shutil.copytree(c[2].data + ".old", c[2].data, dirs_exist_ok=True)
+    return c
+
+
+def with_one_witness(rolls_back):
+    c = with_two_candidates_killed(rolls_back)
     start(c, c[2], c[3])
     until(lambda: leader(c) < 0, "node 1 still leads")
     stays(lambda: leader(c) < 0, "one witness is enough", 5)
@@ -53,6 +61,19 @@ def _():
     assert "t-0" in c.rollway("cluster", "elect", "--unclean", "--yes", "t")
     c.write("t", ["without node 1"])
     same(["old", "new", "without node 1"], values(c.read("t")), "the records")
+
+
+@scenario("a leader that cannot be reached does not give way to a rolled-back disk")
+def _():
+    c = with_two_candidates_killed(rolls_back=True, network=Relays())
+    c.network.cuts = {(n, c[1], "INNER") for n in (c[2], c[3], None)}
+    start(c, c[1], c[2], c[3])
+    until(lambda: leader(c) == 1 and c.partitions("t")[0].epoch > 0, "node 1 is not elected")
+    epoch = c.partitions("t")[0].epoch
+    until(lambda: c.partitions("t")[0].epoch >= epoch + 2, "node 1 does not resign", 40)
+    assert leader(c) != 2, "the rolled-back disk leads"
+    c.mend()
+    same(["old", "new"], values(c.equal_replicas("t")[0]), "the records")
 
 
 @scenario("all nodes are killed and one never returns: the other two elect a leader")

@@ -47,6 +47,8 @@ struct rw_replica {
     struct rw_waiter for_epochs;
     bool is_short;        /* as a trouble says */
     int32_t unfit_choice; /* if it leads in this epoch, it was elected although it is unfit */
+    /* The leaderless epoch in which its high watermark is known to cover all committed records. */
+    int32_t exact_watermark_epoch;
     /* It leads alone, and no follower gets on. */
     struct {
         int32_t leader_epoch;

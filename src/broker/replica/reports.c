@@ -35,15 +35,18 @@ static bool could_hand_over(const struct rw_partition *p)
     return false;
 }
 
-/* Also in the leader epoch after it has given up, in which the controller compares. Damage is
- * repaired whoever leads, unless it lies among uncommitted records that the others lack.
- */
+/* Damage is repaired whoever leads, unless it lies among uncommitted records that others lack. */
+static bool has_lasting_damage(const struct rw_partition *p)
+{
+    return p->part.has_hole || p->damage.lacked_below > p->part.high_watermark;
+}
+
+/* Also in the leader epoch after it has given up, in which the controller compares. */
 static bool is_unfit(const struct rw_partition *p)
 {
     const struct rw_replica *r = p->replica;
     const int32_t epoch = p->part.leader_epoch - (p->part.role == RW_PART_NONE);
-    return p->part.has_hole || p->damage.lacked_below > p->part.high_watermark ||
-           rw_fitness_should_hand_over(r) ||
+    return has_lasting_damage(p) || rw_fitness_should_hand_over(r) ||
            (r->stranded.has_lasted && r->stranded.leader_epoch == epoch);
 }
 
@@ -173,12 +176,24 @@ static bool are_epochs_proven(const struct rw_partition *p)
             (damaged_below <= p->part.local_start || damaged_below < p->part.high_watermark));
 }
 
+/* A leader that no follower has reached may never have learned which of its records an earlier
+ * leader committed. Its timeout must not hand the partition to a disk that was rolled back. */
+static bool is_only_unreached(const struct rw_partition *p)
+{
+    const struct rw_replica *r = p->replica;
+    const bool has_sound_disk = !has_lasting_damage(p) && !p->part.was_short &&
+                                r->fitness.ailment != RW_AILMENT_UNREADABLE &&
+                                r->fitness.ailment != RW_AILMENT_STUCK && are_epochs_proven(p);
+    return p->part.role == RW_PART_NONE && has_sound_disk &&
+           r->exact_watermark_epoch != p->part.leader_epoch;
+}
+
 static enum rw_log_report_state state_of(const struct rw_partition *p)
 {
     if (rw_part_is_short(&p->part) || p->part.needs_new_epoch)
         return RW_LOG_SHORT;
     if (is_unfit(p))
-        return RW_LOG_UNFIT;
+        return is_only_unreached(p) ? RW_LOG_UNREACHED : RW_LOG_UNFIT;
     if (p->part.was_short)
         return RW_LOG_SHORT;
     return are_epochs_proven(p) ? RW_LOG_KNOWN : RW_LOG_UNPROVEN;
@@ -222,8 +237,11 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->log_state = (int8_t)state_of(p);
     row->was_short = p->part.was_short;
     row->last_epoch = p->log ? rw_log_emptied_epoch(p->log) : -1;
-    if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
+    if ((row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE) ||
+        row->log_state == RW_LOG_UNREACHED)
         r->unfit_choice = p->part.leader_epoch + 1;
+    if (p->part.role == RW_PART_LEADER && rw_part_knows_high_watermark(&p->part))
+        r->exact_watermark_epoch = p->part.leader_epoch + 1;
     row->high_watermark = p->part.had > p->part.end ? p->part.had : p->part.high_watermark;
     row->epoch_ends =
         rw_arena_array(arena, (size_t)list_epochs(p, NULL) + 1, sizeof(*row->epoch_ends));

@@ -873,6 +873,44 @@ static void a_leader_that_was_heard_keeps_no_spare_candidates(void **test_state)
     assert_string_equal(state(c), "leader 2 epoch 1 replicas 123 isr 23");
 }
 
+static void report_unreached(struct cluster *c, int32_t id, int64_t end)
+{
+    struct rw_assign_replicas_to_dirs_request_epoch_end last = {0, end};
+    send_report(
+        c, id,
+        (rw_log_report){
+            .log_state = RW_LOG_UNREACHED, .log_end = end, .n_epoch_ends = 1, .epoch_ends = &last});
+}
+
+static void an_unreached_leader_gives_way_to_no_single_shorter_log(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    report_unreached(c, 3, 3);
+    (void)report(c, 1, "0", 0);
+    assert_int_equal(report(c, 2, "00", 0), 3);
+}
+
+static void an_unreached_leader_gives_way_to_an_equal_log(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    report_unreached(c, 2, 2);
+    (void)report(c, 1, "0", 0);
+    assert_int_equal(report(c, 3, "00", 0), 3);
+}
+
+static void an_unreached_leader_gives_way_to_two_witnesses(void **test_state)
+{
+    struct cluster *c = *test_state;
+    change_controller(c);
+    for (int32_t id = 3; id >= 1; id--)
+        restart(c, id, false);
+    report_unreached(c, 1, 3);
+    (void)report(c, 2, "0", 0);
+    assert_int_equal(report(c, 3, "00", 0), 3);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, two_must_be_in_sync, end_reports)
 
 static void an_unfit_replica_that_continues_two_short_candidates_wins(void **test_state)
@@ -973,6 +1011,9 @@ int main(void)
         CASE(a_failed_log_that_is_called_lost_after_its_report_can_lead_again),
         CASE(an_unfit_log_beats_an_empty_one_whenever_it_is_called_lost),
         CASE(an_unfit_leader_gives_way_to_a_shorter_log),
+        CASE(an_unreached_leader_gives_way_to_no_single_shorter_log),
+        CASE(an_unreached_leader_gives_way_to_an_equal_log),
+        CASE(an_unreached_leader_gives_way_to_two_witnesses),
         CASE(an_unfit_log_beats_one_that_lacks_committed_records),
         CASE(any_replica_wins_that_continues_the_best),
         CASE(a_replica_whose_committed_records_exceed_the_best_log_wins),
