@@ -20,6 +20,7 @@
 /* Far more than any time-out that is set, and than those that cannot be. The longest ones pass only
  * for a node that is sick. */
 #define PATIENCE_US ((rw_sim_plan.kinds & RW_SIM_SICKNESSES ? 120 : 50) * RW_SIM_SECOND)
+#define OPERATOR_US (20 * RW_SIM_SECOND)
 #define LOOK_US     (50 * RW_SIM_MS)
 #define SCRUB_US    (15 * RW_SIM_SECOND) /* a round of the scrubber, and its rest */
 
@@ -47,9 +48,15 @@ static const char *why_clients_busy(void)
     return c ? rw_sim_why_waiting(c->process.name) : NULL;
 }
 
+static int64_t election_waited_us;
+
+/* The operator brings the node back for an election that waits for it, but only after any timer in
+ * the controller would have expired. */
 static const char *why_odd_node_must_wait(void)
 {
-    return rw_sim_plan.needs_odd_node ? NULL : why_clients_busy();
+    election_waited_us = rw_sim_election_needs_odd_node() ? election_waited_us + LOOK_US : 0;
+    return rw_sim_plan.needs_odd_node || election_waited_us > OPERATOR_US ? NULL
+                                                                          : why_clients_busy();
 }
 
 static const char *why_nodes_up(void)
@@ -135,6 +142,7 @@ uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
 
     tend_nodes(rw_sim_plan.odd_node);
     rw_sim_clients_finish();
+    election_waited_us = 0;
     await(why_odd_node_must_wait);
     rw_sim_sickness_end();
     tend_nodes(0);

@@ -129,6 +129,35 @@ const char *rw_sim_why_waiting(const char *client)
                  : BECAUSE("%s waits", client);
 }
 
+static bool can_report(const struct rw_sim_node *n)
+{
+    if (!n->process.is_alive || !n->is_ready || n->volume.hangs)
+        return false;
+    for (int id = 1; id <= rw_sim_plan.n_nodes; id++)
+        if (rw_sim_weather()->is_blocked[n->id][id])
+            return false;
+    return true;
+}
+
+bool rw_sim_election_needs_odd_node(void)
+{
+    const unsigned odd = 1u << rw_sim_plan.odd_node;
+    if (!rw_sim_plan.odd_node || can_report(rw_sim_node(rw_sim_plan.odd_node)))
+        return false;
+    for (enum rw_sim_topic topic = 0; topic < RW_SIM_TOPICS; topic++) {
+        for (int32_t i = 0; i < rw_sim_topics[topic].n_partitions; i++) {
+            const struct rw_sim_history *h = rw_sim_history_find(topic, i);
+            if (!h || h->state.leader >= 0)
+                continue;
+            const unsigned trusted = h->state.isr | h->state.eligible;
+            if ((trusted | h->state.last_known) & odd && !(trusted & ~odd) &&
+                __builtin_popcount(h->state.last_known & ~odd) == 1)
+                return true;
+        }
+    }
+    return false;
+}
+
 static void audit_node(void *arg)
 {
     struct rw_sim_node *n = arg;

@@ -78,6 +78,18 @@ static void fail_an_operation(struct rw_sim_node *n)
     rw_sim_disk_arm(n->volume.disk, &faults);
 }
 
+/* Another broker stays away for longer than any timer of an election, and the controller must not
+ * take the word of the faulty disk meanwhile. */
+static void delay_a_witness(const struct rw_sim_node *n)
+{
+    const int id = 1 + rw_sim_below(rw_sim_plan.n_brokers);
+    if (id == n->id || rw_sim_plan.kinds & RW_SIM_SICKNESSES)
+        return;
+    const int64_t until_us = rw_sim_now_us() + rw_sim_between(0, 20 * RW_SIM_SECOND);
+    rw_sim_tell("node %d does not start before %.3f", id, (double)until_us / 1e6);
+    rw_sim_node_hold(rw_sim_node(id), until_us);
+}
+
 static void bring_down(struct rw_sim_node *n)
 {
     if (rw_sim_chance(70))
@@ -102,6 +114,8 @@ static void lie(struct rw_sim_event *e)
         lies.due = 1u << kind;
     if (!is_running)
         bring_down(n);
+    if (!is_running && rw_sim_chance(40))
+        delay_a_witness(n);
     const int64_t in_us = rw_sim_between(0, (is_running ? 2 : 6) * RW_SIM_SECOND);
     if (rw_sim_now_us() + in_us < lies.until_us)
         rw_sim_event_in(e, in_us);
