@@ -129,29 +129,41 @@ const char *rw_sim_why_waiting(const char *client)
                  : BECAUSE("%s waits", client);
 }
 
+static bool is_link_blocked(int node, bool is_inbound)
+{
+    for (int id = 1; id <= rw_sim_plan.n_nodes; id++)
+        if (rw_sim_weather()->is_blocked[is_inbound ? id : node][is_inbound ? node : id])
+            return true;
+    return false;
+}
+
 static bool can_report(const struct rw_sim_node *n)
 {
-    if (!n->process.is_alive || !n->is_ready || n->volume.hangs)
-        return false;
-    for (int id = 1; id <= rw_sim_plan.n_nodes; id++)
-        if (rw_sim_weather()->is_blocked[n->id][id])
-            return false;
-    return true;
+    return n->process.is_alive && n->is_ready && !n->volume.hangs && !is_link_blocked(n->id, false);
+}
+
+/* Nobody can copy these records, and nobody knows whether an earlier leader has committed them. */
+static bool has_unreachable_records(int node, const struct rw_sim_history *h)
+{
+    const struct rw_partition *p = rw_sim_replica_at(node, h);
+    return p && is_link_blocked(node, true) && !rw_part_knows_high_watermark(&p->part);
+}
+
+static bool needs_node(const struct rw_sim_history *h, int node)
+{
+    const unsigned own = 1u << node, trusted = h->state.isr | h->state.eligible;
+    const bool is_second_witness = (trusted | h->state.last_known) & own && !(trusted & ~own) &&
+                                   __builtin_popcount(h->state.last_known & ~own) == 1;
+    return is_second_witness && ((h->state.leader < 0 && !can_report(rw_sim_node(node))) ||
+                                 has_unreachable_records(node, h));
 }
 
 bool rw_sim_election_needs_odd_node(void)
 {
-    const unsigned odd = 1u << rw_sim_plan.odd_node;
-    if (!rw_sim_plan.odd_node || can_report(rw_sim_node(rw_sim_plan.odd_node)))
-        return false;
-    for (enum rw_sim_topic topic = 0; topic < RW_SIM_TOPICS; topic++) {
+    for (enum rw_sim_topic topic = 0; topic < RW_SIM_TOPICS && rw_sim_plan.odd_node; topic++) {
         for (int32_t i = 0; i < rw_sim_topics[topic].n_partitions; i++) {
             const struct rw_sim_history *h = rw_sim_history_find(topic, i);
-            if (!h || h->state.leader >= 0)
-                continue;
-            const unsigned trusted = h->state.isr | h->state.eligible;
-            if ((trusted | h->state.last_known) & odd && !(trusted & ~odd) &&
-                __builtin_popcount(h->state.last_known & ~odd) == 1)
+            if (h && needs_node(h, rw_sim_plan.odd_node))
                 return true;
         }
     }

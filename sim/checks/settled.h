@@ -7,8 +7,8 @@
 const char *rw_sim_why_unsettled(void);
 /* When it has settled: every replica, whole. */
 void rw_sim_check_settled(void);
-/* A partition has no leader, and only the odd node, which cannot report, could be the second
- * witness of its election (meta/recovery.c). */
+/* The only other candidate of a partition has crashed (meta/recovery.c), and the odd node cannot
+ * report its log, or has records that may be committed and that no follower can reach. */
 bool rw_sim_election_needs_odd_node(void);
 /* Words for a failure: this client does not get on, and what it may be waiting for. */
 const char *rw_sim_why_waiting(const char *client);
