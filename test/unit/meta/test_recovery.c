@@ -216,6 +216,7 @@ static void a_failed_log_that_is_called_lost_after_its_report_can_lead_again(voi
     send_report(c, 3, (rw_log_report){.log_state = RW_LOG_FAILED});
     assert_int_equal(assign(c, 3, rw_lost_directory()), 0);
     assert_int_equal(assign(c, 3, disk_of(c, 3)), 0);
+    assert_true(rw_meta_is_candidate(&topic(c)->partitions[0], 3));
     assert_int_equal(report(c, 3, "000", 3), -1);
     restart(c, 2, false);
     assert_int_equal(report(c, 2, "00", 2), -1);
