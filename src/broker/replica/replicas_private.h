@@ -47,6 +47,8 @@ struct rw_replica {
     struct rw_waiter for_epochs;
     bool is_short;        /* as a trouble says */
     int32_t unfit_choice; /* if it leads in this epoch, it was elected although it is unfit */
+    /* The leaderless epoch in which its high watermark is known to cover all committed records. */
+    int32_t exact_watermark_epoch;
     /* It leads alone, and no follower gets on. */
     struct {
         int32_t leader_epoch;
@@ -66,11 +68,6 @@ struct rw_replica {
         bool is_reported; /* it waits for silent replicas */
     } prefix;
     /* A leader's. */
-    int64_t compared_broker_epoch; /* part/handback.h */
-    struct rw_stepped_back {       /* overtaken.c: the latest follower that fetched in that state */
-        int32_t leader_epoch;
-        int64_t broker_epoch, since_us;
-    } stepped_back;
     struct rw_link proposing;
     int64_t slowest;          /* the least end of a live follower at the last check of lag */
     struct rw_link misplaced; /* the controller has another directory on record than it should */

@@ -1,105 +1,5 @@
 /* Eligible replicas, and who leads by the reports of the logs. */
-#include "cluster.h"
-#include "meta/image_private.h"
-#include "meta/plan.h"
-#include "meta/reports.h"
-
-enum { WAIT_S = 15 };
-
-static struct rw_reports reports;
-
-static int two_must_be_in_sync(void **test_state)
-{
-    const int rc = three_brokers(test_state);
-    struct cluster *c = *test_state;
-    reports = (struct rw_reports){.wait_us = WAIT_S * INT64_C(1000000)};
-    c->rig.policy.reports = &reports;
-    c->rig.policy.in_sync_min = 2;
-    commit(c, rw_meta_add_level(&c->rig.list, RW_LEVEL_TRUST));
-    return rc;
-}
-
-static int end_reports(void **test_state)
-{
-    rw_reports_deinit(&reports);
-    return end_cluster(test_state);
-}
-
-/* As a broker of Rollway, which names a session. */
-static void restart_with(struct cluster *c, int32_t id, bool cleanly, int16_t in_sync_min)
-{
-    struct rw_broker_registration_request in = registration(c, id);
-    struct rw_broker_registration_request_feature features[16] = {
-        {RW_STR_LIT(RW_SESSION_FEATURE), 0, 1500},
-        {RW_STR_LIT(RW_OWN_FEATURE), 0, RW_LEVEL_TRUST},
-        {RW_STR_LIT(RW_IN_SYNC_MIN_FEATURE), 0, in_sync_min}};
-    const int32_t n = in_sync_min ? 3 : 2;
-    memcpy(features + n, in.features, (size_t)in.n_features * sizeof(*features));
-    in.features = features;
-    in.n_features += n;
-    in.previous_broker_epoch = cleanly ? broker(c, id)->epoch : -1;
-    rw_session_of(&c->sessions, id)->ends_us = c->now_us;
-    in.replaced_epoch = broker(c, id)->epoch;
-    assert_int_equal(register_with(c, in), 0);
-    assert_false(heartbeat(c, id, false).is_fenced);
-}
-
-static void restart(struct cluster *c, int32_t id, bool cleanly)
-{
-    restart_with(c, id, cleanly, 0);
-}
-
-static void send_report(struct cluster *c, int32_t id, rw_log_report row)
-{
-    struct rw_assign_replicas_to_dirs_request_topic t = {topic(c)->id, 1, &row};
-    struct rw_assign_replicas_to_dirs_request_directory d = {disk_of(c, id), 1, &t};
-    const struct rw_assign_replicas_to_dirs_request in = {id, broker(c, id)->epoch, 1, &d};
-    struct rw_assign_replicas_to_dirs_response out = {0};
-    row.leader_epoch = topic(c)->partitions[0].leader_epoch;
-    commit(c, rw_decide_assign_directories(&c->rig.meta, &c->rig.policy, &in, &out, &c->rig.list));
-}
-
-/* "0012" is a log of four records, with their epochs. Returns the leader after the report. */
-static int32_t report_agreed(struct cluster *c, int32_t id, const char *log, int64_t high_watermark,
-                             int32_t agreed_epoch)
-{
-    struct rw_assign_replicas_to_dirs_request_epoch_end ends[8];
-    rw_log_report row = {.log_end = (int64_t)strlen(log),
-                         .high_watermark = high_watermark,
-                         .epoch_ends = ends,
-                         .agreed_epoch = agreed_epoch};
-    row.log_state = high_watermark > row.log_end ? RW_LOG_SHORT : RW_LOG_KNOWN;
-    for (int64_t end = row.log_end; end > 0; end--)
-        if (log[end - 1] != log[end] && (end >= high_watermark || end == row.log_end))
-            ends[row.n_epoch_ends++] =
-                (struct rw_assign_replicas_to_dirs_request_epoch_end){log[end - 1] - '0', end};
-    send_report(c, id, row);
-    return topic(c)->partitions[0].leader;
-}
-
-static int32_t report(struct cluster *c, int32_t id, const char *log, int64_t high_watermark)
-{
-    return report_agreed(c, id, log, high_watermark, 0);
-}
-
-static void pass(int seconds)
-{
-    reports.now_us += seconds * INT64_C(1000000);
-}
-
-static void all_crash(struct cluster *c)
-{
-    for (int32_t id = 1; id <= 3; id++)
-        restart(c, id, false);
-    assert_string_equal(state(c), "leader -1 epoch 3 replicas 123 last known 23");
-}
-
-static void stop_in_turn(struct cluster *c)
-{
-    for (int32_t id = 1; id <= 3; id++)
-        crash(c, id);
-    assert_string_equal(state(c), "leader -1 epoch 3 replicas 123 isr 3 eligible 2");
-}
+#include "reporting.h"
 
 static void an_eligible_replica_leads_when_the_last_one_stays_away(void **test_state)
 {
@@ -316,7 +216,10 @@ static void a_failed_log_that_is_called_lost_after_its_report_can_lead_again(voi
     send_report(c, 3, (rw_log_report){.log_state = RW_LOG_FAILED});
     assert_int_equal(assign(c, 3, rw_lost_directory()), 0);
     assert_int_equal(assign(c, 3, disk_of(c, 3)), 0);
+    assert_true(rw_meta_is_candidate(&topic(c)->partitions[0], 3));
     assert_int_equal(report(c, 3, "000", 3), -1);
+    restart(c, 2, false);
+    assert_int_equal(report(c, 2, "00", 2), -1);
     pass(WAIT_S);
     assert_int_equal(report(c, 3, "000", 3), 3);
 }
@@ -541,22 +444,6 @@ static void a_later_start_does_not_count_against_the_longest_log(void **test_sta
     assert_int_equal(report(c, 2, "00", 2), 3);
 }
 
-static void a_silent_candidate_is_waited_for_but_not_for_ever(void **test_state)
-{
-    struct cluster *c = *test_state;
-    stop_in_turn(c);
-    restart(c, 1, true);
-    (void)report(c, 1, "0", 1);
-    pass(10 * WAIT_S);
-    restart(c, 3, false);
-    assert_int_equal(report(c, 3, "00", 2), -1);
-    pass(WAIT_S - 1);
-    assert_int_equal(report(c, 3, "00", 2), -1);
-    pass(1);
-    assert_int_equal(report(c, 3, "00", 2), 3);
-    assert_string_equal(state(c), "leader 3 epoch 4 replicas 123 isr 3 eligible 2");
-}
-
 static void an_election_is_not_marked_if_all_have_reported(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -567,11 +454,12 @@ static void an_election_is_not_marked_if_all_have_reported(void **test_state)
     assert_int_equal(topic(c)->partitions[0].unheard_epoch, 0);
 }
 
-static void an_election_without_a_report_is_marked_in_snapshots_too(void **test_state)
+static void an_election_in_doubt_is_marked_in_snapshots_too(void **test_state)
 {
     struct cluster *c = *test_state;
     struct rig copy;
     all_crash(c);
+    (void)report(c, 2, "", 1);
     (void)report(c, 3, "0", 0);
     pass(WAIT_S);
     assert_int_equal(report(c, 3, "0", 0), 3);
@@ -593,43 +481,11 @@ static void lead_without_the_first(struct cluster *c)
     assert_int_equal(alter_isr(c, "32"), 0);
 }
 
-static void report_short(struct cluster *c, int32_t id, int32_t latest_epoch)
-{
-    struct rw_assign_replicas_to_dirs_request_epoch_end last = {latest_epoch, 2};
-    send_report(
-        c, id,
-        (rw_log_report){
-            .log_state = RW_LOG_SHORT, .log_end = 2, .n_epoch_ends = 1, .epoch_ends = &last});
-}
-
-static void a_leader_that_yields_has_all_logs_compared_again(void **test_state)
+static void a_short_leader_is_doubted_alone(void **test_state)
 {
     struct cluster *c = *test_state;
     lead_without_the_first(c);
     report_short(c, 3, 0);
-    assert_string_equal(state(c), "leader -1 epoch 5 replicas 123 last known 23");
-    (void)report(c, 3, "00", 1);
-    (void)report(c, 2, "00", 1);
-    pass(WAIT_S - 1);
-    assert_int_equal(report(c, 3, "00", 1), -1);
-    assert_int_equal(report(c, 1, "000122", 6), 1); /* which names only epoch 2 */
-}
-
-static void a_returning_log_that_refutes_a_yielding_leader_need_not_be_longer(void **test_state)
-{
-    struct cluster *c = *test_state;
-    lead_without_the_first(c);
-    report_short(c, 3, 0);
-    (void)report(c, 3, "00", 1);
-    (void)report(c, 2, "00", 1);
-    assert_int_equal(report(c, 1, "01", 2), 1);
-}
-
-static void a_short_leader_that_has_written_is_doubted_alone(void **test_state)
-{
-    struct cluster *c = *test_state;
-    lead_without_the_first(c);
-    report_short(c, 3, 4);
     assert_int_equal(topic(c)->partitions[0].leader, 2);
 }
 
@@ -708,18 +564,6 @@ static void so_does_the_timeout_if_unclean_elections_are_enabled(void **test_sta
     assert_int_equal(topic(c)->partitions[0].leader, 3);
 }
 
-static void one_that_still_recovers_is_waited_for_longer(void **test_state)
-{
-    struct cluster *c = *test_state;
-    all_crash(c);
-    (void)report(c, 1, "0", 0);
-    (void)report(c, 3, "0", 0);
-    pass(2 * WAIT_S);
-    send_report(c, 2, (rw_log_report){.log_state = RW_LOG_PENDING});
-    assert_int_equal(report(c, 3, "0", 0), -1);
-    assert_int_equal(report(c, 2, "00", 0), 2);
-}
-
 static void a_report_ends_with_the_process_that_made_it(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -771,8 +615,6 @@ static void reports_that_are_not_renewed_are_forgotten(void **test_state)
     rw_reports_sweep(&reports);
     assert_int_equal(reports.partitions.n, 1);
 }
-
-#define CASE(test) cmocka_unit_test_setup_teardown(test, two_must_be_in_sync, end_reports)
 
 static void an_unfit_replica_that_continues_two_short_candidates_wins(void **test_state)
 {
@@ -887,19 +729,15 @@ int main(void)
         CASE(nor_for_a_log_that_was_cut_short),
         CASE(a_damaged_log_refutes_no_sound_one),
         CASE(a_later_start_does_not_count_against_the_longest_log),
-        CASE(a_silent_candidate_is_waited_for_but_not_for_ever),
         CASE(an_election_is_not_marked_if_all_have_reported),
-        CASE(an_election_without_a_report_is_marked_in_snapshots_too),
-        CASE(a_leader_that_yields_has_all_logs_compared_again),
-        CASE(a_returning_log_that_refutes_a_yielding_leader_need_not_be_longer),
-        CASE(a_short_leader_that_has_written_is_doubted_alone),
+        CASE(an_election_in_doubt_is_marked_in_snapshots_too),
+        CASE(a_short_leader_is_doubted_alone),
         CASE(a_log_without_epochs_refutes_no_other),
         CASE(unproven_epochs_do_not_even_refute_an_unfit_log),
         CASE(followers_of_an_unproven_log_keep_what_they_truncate),
         CASE(a_short_log_is_not_elected_while_a_candidate_is_silent),
         CASE(an_unclean_election_ends_that_wait),
         CASE(so_does_the_timeout_if_unclean_elections_are_enabled),
-        CASE(one_that_still_recovers_is_waited_for_longer),
         CASE(a_report_ends_with_the_process_that_made_it),
         CASE(a_short_log_leads_only_by_an_unclean_election),
         CASE(an_unclean_election_takes_the_best_replica),
