@@ -193,8 +193,9 @@ static void what_opening_cuts_off_is_told(void **state)
         put(log, "lost");
     uint64_t all = rollway_log_size(log);
     assert_int_equal(rollway_log_close(log), ROLLWAY_OK);
-    static const char *const own[] = {".rollway-clean", "recovery-point-offset-checkpoint"};
-    for (int i = 0; i < 2; i++) {
+    static const char *const own[] = {".rollway-clean", "recovery-point-offset-checkpoint",
+                                      "00000000000000000000.batchindex"};
+    for (int i = 0; i < 3; i++) {
         snprintf(path, sizeof(path), "%s/%s", f->dir, own[i]);
         assert_int_equal(unlink(path), 0);
     }

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "log/checkpoint.h"
+#include "log/path.h"
 #include "os/os.h"
 #include "sim/disk.h"
 
@@ -86,6 +88,20 @@ struct rw_file *log_test_open_file(const struct log_test *t, const char *name)
     log_test_file(t, name, path, sizeof(path));
     assert_int_equal(rw_vfs_open(t->env.vfs, path, RW_OPEN_WRITE, &f), RW_OK);
     return f;
+}
+
+static int remove_if_batch_index(void *arg, const char *name)
+{
+    const struct log_test *t = arg;
+    return rw_name_ends(name, RW_SUFFIX_BATCHINDEX) ? rw_file_remove_in(&t->env, t->dir, name)
+                                                    : RW_OK;
+}
+
+void log_test_remove_batch_indexes(struct log_test *t)
+{
+    struct rw_vfs *vfs = t->env.vfs;
+    assert_int_equal(vfs->ops->list(vfs, t->dir, remove_if_batch_index, t), RW_OK);
+    assert_int_equal(vfs->ops->sync_dir(vfs, t->dir), RW_OK);
 }
 
 void log_test_fill_disk(struct log_test *t, uint64_t but_bytes)

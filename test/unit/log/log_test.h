@@ -43,6 +43,8 @@ void log_test_power_cut(struct log_test *t, uint64_t seed);
 void log_test_file(const struct log_test *t, const char *name, char *ret_path, size_t size);
 /* One of the log's files, for writing behind its back. */
 struct rw_file *log_test_open_file(const struct log_test *t, const char *name);
+/* Leaves the closed log without batch indexes, as another program would have written it. */
+void log_test_remove_batch_indexes(struct log_test *t);
 /* The simulated disk has room for so many more bytes. */
 void log_test_fill_disk(struct log_test *t, uint64_t but_bytes);
 

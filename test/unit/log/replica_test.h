@@ -113,13 +113,10 @@ static inline int offer(struct replica *r, const struct rw_scrub *s, struct rw_b
                         int64_t offset)
 {
     struct rw_buf b = {0};
-    int64_t next;
     log_test_batch(&b, RECORDS, offset % r->stride ? 999 : 1000, 20);
     rw_batch_set_base_offset(b.p, offset);
     rw_batch_set_leader_epoch(b.p, epoch_of((int)(offset / r->stride)));
     rw_buf_add(given, b.p, b.n);
     rw_buf_deinit(&b);
-    const int rc = rw_scrub_patch(r->t.log, s, rw_slice(given->p, given->n), &next);
-    assert_true(rc != RW_E_SHORT || next == offset + RECORDS);
-    return rc;
+    return rw_scrub_patch(r->t.log, s, rw_slice(given->p, given->n));
 }

@@ -543,7 +543,7 @@ static void together_with_one_write(void **state)
     rw_sim_disk_stats(t.disk, &before);
     append_together(&t, &g);
     rw_sim_disk_stats(t.disk, &after);
-    assert_int_equal(after.changes - before.changes, 1);
+    assert_int_equal(after.changes - before.changes, 2); /* and one for the new epoch */
     int64_t next = 10;
     for (int i = 0; i < 64; i++) {
         assert_int_equal(g.all[i].code, i == 10 ? RW_E_CORRUPT : RW_OK);
@@ -652,7 +652,7 @@ static void together_on_a_full_disk(void **state)
     on_a_disk(&t);
     for (int i = 0; i < 150; i++)
         join(&g, 7, 3 * i, 100);
-    const struct rw_sim_faults full = {.full_at = 2}, none = {0};
+    const struct rw_sim_faults full = {.full_at = 3}, none = {0};
     rw_sim_disk_arm(t.disk, &full);
     append_together(&t, &g);
     rw_sim_disk_arm(t.disk, &none);

@@ -9,13 +9,22 @@
 #include "sim/disk.h"
 
 enum { RECORDS = 3, SYNCED = 2 * RECORDS, LOST = 8, NO_SLOT = -1 };
-enum { OFFSET_AT = 7, LENGTH_AT = 11, EPOCH_AT = 15, MAGIC_AT = 16, VALUE_AT = 70 };
-enum fault { FLIPPED_VALUE, FLIPPED_LENGTH, TRUNCATED_BATCH, MISSING_BATCH, FAULTS };
+enum { OFFSET_AT = 7, EPOCH_AT = 15, MAGIC_AT = 16, VALUE_AT = 70 };
+enum fault { FLIPPED_VALUE, TRUNCATED_BATCH, MISSING_BATCH, FAULTS };
 
 static void open_log(struct log_test *t, int64_t synced)
 {
     struct rw_log_open_args args = {.resumes = true, .synced = synced};
     assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &args, &t->log), RW_OK);
+}
+
+static void assert_only_damage(const struct log_test *t, int64_t from, int64_t below)
+{
+    struct rw_ranges damage;
+    rw_log_damage(t->log, &damage);
+    assert_int_equal(damage.n, 1);
+    assert_int_equal(damage.at[0].from, from);
+    assert_int_equal(damage.at[0].below, below);
 }
 
 /* The first segment has three batches: an intact one, one with the fault, and one that is missing.
@@ -37,11 +46,10 @@ static void recover(struct log_test *t, enum fault fault, bool syncs_all, int ba
         assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
     log_test_close(t, false);
     assert_int_equal(rw_path_of(&path, t->dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
-    const uint64_t kept[FAULTS] = {size, size, VALUE_AT, 0},
-                   flipped[FAULTS] = {VALUE_AT, LENGTH_AT};
+    const uint64_t kept[FAULTS] = {size, VALUE_AT, 0};
     rw_sim_disk_shorten(t->disk, path.s, size + kept[fault]);
-    if (flipped[fault])
-        assert_int_equal(rw_sim_disk_rot(t->disk, path.s, size + flipped[fault], 4), RW_OK);
+    if (fault == FLIPPED_VALUE)
+        assert_int_equal(rw_sim_disk_rot(t->disk, path.s, size + VALUE_AT, 4), RW_OK);
     assert_int_equal(rw_path_join(&path, t->dir, RW_MANIFEST_NAME, NULL), RW_OK);
     if (bad_slot != NO_SLOT)
         assert_int_equal(
@@ -53,14 +61,10 @@ static void recover(struct log_test *t, enum fault fault, bool syncs_all, int ba
 static void assert_extent(bool syncs_all, int bad_slot, int corrupt_below, int end)
 {
     struct log_test t;
-    struct rw_ranges damage;
     for (enum fault fault = 0; fault < FAULTS; fault++) {
         recover(&t, fault, syncs_all, bad_slot);
-        rw_log_damage(t.log, &damage);
         assert_int_equal(rw_log_end(t.log), end);
-        assert_int_equal(damage.n, 1);
-        assert_int_equal(damage.at[0].from, RECORDS);
-        assert_int_equal(damage.at[0].below, corrupt_below);
+        assert_only_damage(&t, RECORDS, corrupt_below);
         log_test_deinit(&t);
     }
 }
@@ -156,7 +160,6 @@ static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment
         const uint64_t size = (uint64_t)rw_log_bytes(t.log);
         log_test_append(&t, LOST, lost_batch_is_newer ? 2000 : 500, 20);
         assert_int_equal(rw_log_roll(t.log), RW_OK);
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, RECORDS + LOST), RW_OK);
         log_test_append(&t, RECORDS, 3000, 20);
         const struct rw_log_open_args args = {
             .resumes = true, .is_replica = true, .recovery_point = rw_log_end(t.log)};
@@ -166,7 +169,7 @@ static void a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment
         if (is_flipped)
             assert_int_equal(rw_sim_disk_rot(t.disk, path.s, OFFSET_AT, LOST), RW_OK);
         assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
-        assert_int_equal(rw_log_must_be_copied(t.log), is_flipped);
+        assert_only_damage(&t, RECORDS, RECORDS + LOST);
         log_test_deinit(&t);
     }
 }
@@ -181,7 +184,6 @@ static void a_flipped_offset_does_not_hide_the_loss_of_the_last_segment(void **s
     open_log(&t, 0);
     log_test_append(&t, RECORDS, 1000, 20);
     assert_int_equal(rw_log_roll(t.log), RW_OK);
-    assert_int_equal(rw_log_admit_gaps_durably(t.log, RECORDS), RW_OK);
     log_test_append(&t, LOST, 2000, 20);
     log_test_close(&t, true);
     assert_int_equal(rw_path_of(&path, t.dir, RECORDS, RW_SUFFIX_LOG, NULL), RW_OK);
@@ -191,7 +193,8 @@ static void a_flipped_offset_does_not_hide_the_loss_of_the_last_segment(void **s
     const struct rw_log_open_args args = {
         .resumes = true, .is_replica = true, .clean = true, .recovery_point = RECORDS + LOST};
     assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
-    assert_true(rw_log_must_be_copied(t.log));
+    assert_int_equal(rw_log_end(t.log), RECORDS);
+    assert_true(rw_log_was_short(t.log));
     log_test_deinit(&t);
 }
 
@@ -205,9 +208,8 @@ static void append_in_epoch(struct log_test *t, int epoch)
     rw_buf_deinit(&batch);
 }
 
-/* The second batch is unsynced, so the checkpoint lacks its epoch. The journal can supply that
- * batch only if the log still ends directly before it. */
-static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **state)
+/* The second batch is unsynced, so the checkpoint lacks its epoch. */
+static void a_corrupt_header_before_an_unsynced_epoch_is_restored(void **state)
 {
     (void)state;
     const uint64_t flipped[] = {EPOCH_AT, OFFSET_AT};
@@ -226,8 +228,9 @@ static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **s
         assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
         assert_int_equal(rw_sim_disk_rot(t.disk, path.s, flipped[i], 0x20), RW_OK);
         assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
-        assert_int_equal(rw_log_end(t.log), RECORDS);
-        assert_true(rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log));
+        assert_int_equal(log_test_read_all(&t, 0, NULL), 2 * RECORDS);
+        assert_int_equal(rw_log_latest_epoch(t.log), 1);
+        assert_false(rw_log_must_be_copied(t.log));
         log_test_deinit(&t);
     }
 }
@@ -236,8 +239,8 @@ static void a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch(void **s
 static void a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair(void **state)
 {
     (void)state;
-    enum { BATCHES = 3, PRODUCER_ID_AT = 50 };
-    const uint64_t flipped[] = {VALUE_AT, LENGTH_AT, MAGIC_AT, PRODUCER_ID_AT};
+    enum { BATCHES = 3, DELTA_AT = 26, PRODUCER_ID_AT = 50 };
+    const uint64_t flipped[] = {VALUE_AT, DELTA_AT, PRODUCER_ID_AT};
     const struct rw_log_open_args args = {.resumes = true,
                                           .is_replica = true,
                                           .clean = true,
@@ -270,8 +273,7 @@ static void a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair(v
     }
 }
 
-/* Above the recovery point the epochs come from the batches, and no batch follows the lost one. */
-static void a_replica_that_cannot_read_its_latest_epoch_is_copied(void **state)
+static void a_replica_knows_the_epoch_of_a_lost_batch(void **state)
 {
     (void)state;
     const struct rw_log_open_args args = {
@@ -290,36 +292,10 @@ static void a_replica_that_cannot_read_its_latest_epoch_is_copied(void **state)
     rw_sim_disk_shorten(t.disk, path.s, size);
     assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
     assert_int_equal(rw_log_end(t.log), SYNCED);
-    assert_int_equal(rw_log_latest_epoch(t.log), 0);
-    assert_true(rw_log_must_be_copied(t.log));
+    assert_int_equal(rw_log_latest_epoch(t.log), 1);
+    assert_only_damage(&t, RECORDS, SYNCED);
+    assert_false(rw_log_must_be_copied(t.log));
     log_test_deinit(&t);
-}
-
-static void two_adjacent_flipped_offsets_do_not_pass_for_compaction(void **state)
-{
-    (void)state;
-    enum { BATCHES = 4 };
-    const struct {
-        uint64_t offsets[BATCHES], flips[BATCHES];
-        int64_t end;
-        size_t skipped;
-    } cases[] = {
-        {{0, 2, 4, 5}, {2, 16}, 11, 2},       {{0, 1, 4, 5}, {2, 128}, 11, 2},
-        {{0, 1, 7, 10}, {8, 8}, 11, 2},       {{16, 20, 24, 28}, {8, 8}, 139, 2},
-        {{16, 20, 24, 28}, {32, 32}, 139, 2}, {{16, 20, 24, 28}, {64, 64}, 139, 2},
-        {{2, 3, 4, 5}, {0, 16}, 11, 0},       {{16, 20, 24, 28}, {0, 0, 16}, 139, 0},
-    };
-    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-        struct rw_buf bytes = {0}, batch = {0};
-        log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
-        for (int k = 0; k < BATCHES; k++) {
-            rw_batch_set_base_offset(batch.p, (int64_t)(cases[i].offsets[k] ^ cases[i].flips[k]));
-            rw_buf_add(&bytes, batch.p, batch.n);
-        }
-        assert_int_equal(first_intact(&bytes, cases[i].end, false), cases[i].skipped * batch.n);
-        rw_buf_deinit(&bytes);
-        rw_buf_deinit(&batch);
-    }
 }
 
 static void a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before(void **state)
@@ -339,27 +315,6 @@ static void a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before(void **sta
     rw_buf_deinit(&batch);
 }
 
-static void a_corrupt_header_still_refutes_the_offset_before_it(void **state)
-{
-    (void)state;
-    enum { BATCHES = 3, SHIFT = 32 };
-    struct rw_buf bytes = {0}, batch = {0};
-    log_test_producer_batch(&batch, 7, 0, 0, 1, 20);
-    for (int offset = 0; offset < BATCHES; offset++) {
-        rw_batch_set_base_offset(batch.p, offset == 0 ? SHIFT : offset);
-        rw_buf_add(&bytes, batch.p, batch.n);
-    }
-    for (size_t at = OFFSET_AT + 1; at < RW_BATCH_HEADER_SIZE; at++) {
-        for (unsigned bit = 0; bit < 8; bit++) {
-            bytes.p[batch.n + at] ^= (uint8_t)(1U << bit);
-            assert_int_not_equal(first_intact(&bytes, SHIFT + 1, false), 0);
-            bytes.p[batch.n + at] ^= (uint8_t)(1U << bit);
-        }
-    }
-    rw_buf_deinit(&bytes);
-    rw_buf_deinit(&batch);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -369,12 +324,10 @@ int main(void)
         cmocka_unit_test(the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_loss_of_the_last_segment),
-        cmocka_unit_test(a_replica_keeps_a_committed_batch_with_an_unconfirmed_epoch),
+        cmocka_unit_test(a_corrupt_header_before_an_unsynced_epoch_is_restored),
         cmocka_unit_test(a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair),
-        cmocka_unit_test(a_replica_that_cannot_read_its_latest_epoch_is_copied),
-        cmocka_unit_test(two_adjacent_flipped_offsets_do_not_pass_for_compaction),
+        cmocka_unit_test(a_replica_knows_the_epoch_of_a_lost_batch),
         cmocka_unit_test(a_corrupt_offset_delta_casts_no_doubt_on_the_batch_before),
-        cmocka_unit_test(a_corrupt_header_still_refutes_the_offset_before_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

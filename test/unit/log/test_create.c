@@ -2,6 +2,7 @@
 #include "log_test.h"
 
 #include "log/create.h"
+#include "log/damage.h"
 #include "log/state.h"
 #include "sim/disk.h"
 
@@ -18,7 +19,7 @@ struct fixture {
 
 static void init(struct fixture *f, uint64_t seed)
 {
-    *f = (struct fixture){.hints = {&f->syncs, .expects_epoch_zero = true}};
+    *f = (struct fixture){.hints = {&f->syncs}};
     log_test_init_sim(&f->t, seed, false);
     f->t.config.flush_messages = 1;
 }
@@ -45,14 +46,14 @@ static void cut_power_and_recover(struct log_test *t, uint64_t seed)
 {
     log_test_power_cut(t, seed);
     assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &replica, &t->log), RW_OK);
-    assert_false(rw_log_is_suspect(t->log));
+    assert_false(rw_log_is_damaged(t->log) || rw_log_must_be_copied(t->log) ||
+                 rw_log_was_short(t->log));
 }
 
-static uint64_t count_extra_syncs(bool expects_epoch_zero, int32_t epoch)
+static uint64_t count_extra_syncs(int32_t epoch)
 {
     struct fixture f;
     init(&f, 1);
-    f.hints.expects_epoch_zero = expects_epoch_zero;
     assert_int_equal(create(&f, f.t.dir, &f.t.log), RW_OK);
     assert_int_equal(append_durably(&f.t, epoch), RW_OK);
     const uint64_t syncs = count_syncs(&f.t);
@@ -63,9 +64,8 @@ static uint64_t count_extra_syncs(bool expects_epoch_zero, int32_t epoch)
 static void syncs_besides_that_of_the_first_record(void **state)
 {
     (void)state;
-    assert_int_equal(count_extra_syncs(true, 0), 5);
-    assert_int_equal(count_extra_syncs(false, 3), 7);
-    assert_int_equal(count_extra_syncs(true, 3), 8);
+    assert_int_equal(count_extra_syncs(0), 4);
+    assert_int_equal(count_extra_syncs(3), 5);
 }
 
 static void create_other(void *arg, enum rw_sim_op op, const char *path)
@@ -76,7 +76,7 @@ static void create_other(void *arg, enum rw_sim_op op, const char *path)
     if (op != f->interrupted)
         return;
     rw_sim_disk_watch(f->t.disk, NULL, NULL);
-    rw_sim_disk_arm(f->t.disk, &(struct rw_sim_faults){.sync_at = f->other_code ? 5 : 0});
+    rw_sim_disk_arm(f->t.disk, &(struct rw_sim_faults){.sync_at = f->other_code ? 4 : 0});
     assert_int_equal(create(f, "/other-0", &other), f->other_code);
     assert_int_equal(rw_log_close(other, false), RW_OK);
 }
@@ -101,9 +101,9 @@ static void only_a_successful_sync_after_the_mkdir_is_shared(void **state)
 {
     (void)state;
     for (uint64_t seed = 0; seed < 10; seed++) {
-        assert_int_equal(count_syncs_of_two(RW_SIM_OP_SYNC, RW_OK, seed), 9);
-        assert_int_equal(count_syncs_of_two(RW_SIM_OP_SYNC, RW_E_IO, seed), 10);
-        assert_int_equal(count_syncs_of_two(RW_SIM_OP_MKDIR, RW_OK, seed), 10);
+        assert_int_equal(count_syncs_of_two(RW_SIM_OP_SYNC, RW_OK, seed), 7);
+        assert_int_equal(count_syncs_of_two(RW_SIM_OP_SYNC, RW_E_IO, seed), 8);
+        assert_int_equal(count_syncs_of_two(RW_SIM_OP_MKDIR, RW_OK, seed), 8);
     }
 }
 
@@ -118,9 +118,6 @@ static bool cut_power_at(uint64_t step, int32_t epoch, uint64_t seed)
     const int64_t end = rw_log_end(f.t.log);
     assert_true(end == 2 || (end == 0 && !is_acknowledged));
     assert_int_equal(rw_log_latest_epoch(f.t.log), end ? epoch : -1);
-    /* Only a flush that is interrupted while it replaces the checkpoint leaves it unverified. */
-    if (epoch == 0 || end == 0 || is_acknowledged)
-        assert_int_not_equal(f.t.log->manifest.epochs_crc, RW_NO_EPOCHS_CRC);
 
     assert_int_equal(append_durably(&f.t, 5), RW_OK);
     cut_power_and_recover(&f.t, seed);
@@ -145,7 +142,7 @@ static void refuse_manifest_and_epochs(void *disk, enum rw_sim_op op, const char
 }
 
 /* The second attempt finds the directory that the first one made. */
-static void a_creation_that_is_retried_on_a_full_disk_leaves_no_suspect_log(void **state)
+static void a_creation_that_is_retried_on_a_full_disk_leaves_an_intact_log(void **state)
 {
     (void)state;
     struct fixture f;
@@ -170,7 +167,7 @@ int main(void)
         cmocka_unit_test(syncs_besides_that_of_the_first_record),
         cmocka_unit_test(only_a_successful_sync_after_the_mkdir_is_shared),
         cmocka_unit_test(power_cut_at_every_step),
-        cmocka_unit_test(a_creation_that_is_retried_on_a_full_disk_leaves_no_suspect_log),
+        cmocka_unit_test(a_creation_that_is_retried_on_a_full_disk_leaves_an_intact_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -117,7 +117,7 @@ static void any_damaged_byte_costs_at_most_its_batch(void **state)
     }
 }
 
-static void a_raised_base_offset_does_not_cost_the_batches_it_jumps_over(void **state)
+static void a_raised_base_offset_costs_no_record(void **state)
 {
     struct model *m = model_new(1);
     struct rw_buf segment = {0};
@@ -129,7 +129,7 @@ static void a_raised_base_offset_does_not_cost_the_batches_it_jumps_over(void **
     rw_batch_set_base_offset(segment.p, 4);
     store(m, FIRST ".log", &segment);
     assert_int_equal(open_and_repair(m, end), RW_OK);
-    assert_int_equal(open_and_check(m, close_log(m)).records, 5);
+    assert_int_equal(open_and_check(m, close_log(m)).records, 7);
     model_free(m);
 }
 
@@ -156,6 +156,20 @@ static void a_repair_survives_a_crash_at_every_step(void **state)
 
 /* ---- swap files ---- */
 
+static void store_entries_of(struct model *m, const struct rw_buf *merged)
+{
+    struct rw_buf entries = {0};
+    struct rw_batch b;
+    for (size_t at = 0; at < merged->n; at += rw_batch_size(&b)) {
+        assert_int_equal(rw_batch_check(merged->p + at, merged->n - at, &b), RW_OK);
+        const struct rw_entry e = rw_entry_of(&b, at);
+        rw_entry_add(&entries, &e);
+    }
+    const struct rw_entry closing = rw_entry_closing(merged->n, rw_batch_last_offset(&b) + 1);
+    rw_entry_add(&entries, &closing);
+    store(m, FIRST ".batchindex.swap", &entries);
+}
+
 /* A closed log of four segments with two records each, and the first two segments merged. */
 static struct model *model_with_merge(struct rw_buf *merged)
 {
@@ -179,14 +193,26 @@ static void a_damaged_swap_file_replaces_no_complete_sources(void **state)
         struct rw_buf merged = {0};
         struct model *m = model_with_merge(&merged);
         size = merged.n;
+        store_entries_of(m, &merged);
         merged.p[i / 2] ^= 4;
         merged.n = i % 2 ? size : i / 2;
         store(m, FIRST ".log.swap", &merged);
         assert_int_equal(open_and_check(m, 8).records, 8);
-        assert_false(exists(m, FIRST ".log.swap"));
+        assert_false(exists(m, FIRST ".log.swap") || exists(m, FIRST ".batchindex.swap"));
         assert_true(i / 2 != 70 || exists(m, FIRST ".log.damaged"));
         model_free(m);
     }
+}
+
+static void a_swap_file_of_another_program_needs_no_batch_index(void **state)
+{
+    struct rw_buf merged = {0};
+    struct model *m = model_with_merge(&merged);
+    (void)state;
+    store(m, FIRST ".log.swap", &merged);
+    assert_int_equal(open_and_check(m, 8).records, 8);
+    assert_false(exists(m, SECOND ".log"));
+    model_free(m);
 }
 
 static void a_damaged_swap_file_is_used_when_a_source_is_gone(void **state)
@@ -208,9 +234,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_changed_transaction_index_is_rebuilt),
         cmocka_unit_test(any_damaged_byte_costs_at_most_its_batch),
-        cmocka_unit_test(a_raised_base_offset_does_not_cost_the_batches_it_jumps_over),
+        cmocka_unit_test(a_raised_base_offset_costs_no_record),
         cmocka_unit_test(a_repair_survives_a_crash_at_every_step),
         cmocka_unit_test(a_damaged_swap_file_replaces_no_complete_sources),
+        cmocka_unit_test(a_swap_file_of_another_program_needs_no_batch_index),
         cmocka_unit_test(a_damaged_swap_file_is_used_when_a_source_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,12 @@
 #include "log/damage.h"
 #include "log/state.h"
 
+static void assert_trusted(const struct replica *r)
+{
+    assert_false(rw_log_must_be_copied(r->t.log) || rw_log_was_short(r->t.log));
+    assert_int_equal(rw_log_latest_epoch(r->t.log), epoch_of(BATCHES + 1));
+}
+
 /* The checkpoint then lacks the epoch of the last batch. */
 static void crash_with_a_full_disk(struct replica *r)
 {
@@ -23,7 +29,7 @@ static void an_outdated_checkpoint_is_not_taken_for_corruption(void **state)
     struct replica r;
     crash_with_a_full_disk(&r);
     open_replica(&r, false, end_of(&r));
-    assert_false(rw_log_is_suspect(r.t.log));
+    assert_trusted(&r);
     log_test_deinit(&r.t);
 }
 
@@ -40,63 +46,27 @@ static void a_flipped_bit_in_the_checkpoint_changes_no_batch(void **state)
             rw_sim_disk_rot(r.t.disk, path.s, (uint64_t)i / 8, (uint8_t)(1 << (i % 8))), RW_OK);
         open_replica(&r, false, end_of(&r));
         assert_int_equal(read_batches(&r), BATCHES + 2);
+        assert_trusted(&r);
         log_test_deinit(&r.t);
     }
 }
 
-/* The first crash came after the checkpoint was written at last, but before the manifest was. */
-static void open_with_a_checkpoint_ahead_of_the_manifest(struct replica *r, bool is_full)
-{
-    static const char text[] = "0\n6\n1 0\n2 4\n3 8\n4 12\n5 16\n6 20\n";
-    struct rw_path path;
-    crash_with_a_full_disk(r);
-    assert_int_equal(rw_path_join(&path, r->t.dir, RW_EPOCHS_NAME, NULL), RW_OK);
-    assert_int_equal(rw_file_replace(&r->t.env, path.s, text, sizeof(text) - 1, true), RW_OK);
-    rw_sim_disk_set_capacity(r->t.disk, is_full);
-    open_replica(r, false, end_of(r));
-    rw_sim_disk_set_capacity(r->t.disk, 0);
-    assert_false(rw_log_is_suspect(r->t.log));
-}
-
-static void confirmed_epochs_are_not_doubted_after_a_second_crash(void **state)
+static void a_replica_that_has_only_a_gap_left_needs_its_checkpoint(void **state)
 {
     (void)state;
     struct replica r;
-    for (int is_full = 0; is_full < 2; is_full++) {
-        open_with_a_checkpoint_ahead_of_the_manifest(&r, is_full);
-        log_test_power_cut(&r.t, 1);
-        open_replica(&r, false, end_of(&r));
-        assert_false(rw_log_is_suspect(r.t.log));
-        log_test_deinit(&r.t);
-    }
-}
-
-static void confirmed_epochs_correct_a_batch_after_a_second_crash(void **state)
-{
-    (void)state;
-    struct replica r;
-    open_with_a_checkpoint_ahead_of_the_manifest(&r, false);
-    log_test_power_cut(&r.t, 1);
-    flip(&r, 1, EPOCH_AT + 3, 4);
-    open_replica(&r, false, end_of(&r));
-    assert_false(rw_log_is_suspect(r.t.log));
-    assert_int_equal(read_batches(&r), BATCHES + 2);
-    log_test_deinit(&r.t);
-}
-
-/* Under a lazy flush policy, the epochs above the recovery point are read from the batches. */
-static void a_replica_that_has_only_a_gap_left_is_copied_again(void **state)
-{
-    (void)state;
-    struct replica r;
-    for (int64_t end = 0; end <= RECORDS + 1; end++) {
+    for (int i = 0; i < 2 * (RECORDS + 2); i++) {
+        const int64_t end = i / 2;
+        const bool has_checkpoint = i % 2;
         fill(&r, RECORDS);
         assert_int_equal(rw_log_truncate(r.t.log, end), RW_OK);
         log_test_power_cut(&r.t, 1);
-        r.t.config.flush_messages = 1000;
+        if (!has_checkpoint)
+            assert_int_equal(rw_file_remove_in(&r.t.env, r.t.dir, RW_EPOCHS_NAME), RW_OK);
         open_replica(&r, false, 0);
         assert_int_equal(rw_log_end(r.t.log), end);
-        assert_int_equal(rw_log_has_lost_epochs(r.t.log), end > 0 && end < RECORDS);
+        assert_int_equal(rw_log_has_lost_epochs(r.t.log),
+                         !has_checkpoint && end > 0 && end < RECORDS);
         log_test_deinit(&r.t);
     }
 }
@@ -127,7 +97,7 @@ static void a_durable_policy_keeps_what_a_lazy_one_has_acknowledged(void **state
             log_test_close(&r.t, false);
             open_replica(&r, false, end_of(&r));
             assert_int_equal(read_batches(&r), BATCHES + 2);
-            assert_false(rw_log_is_suspect(r.t.log));
+            assert_trusted(&r);
         }
         log_test_deinit(&r.t);
     }
@@ -138,9 +108,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_outdated_checkpoint_is_not_taken_for_corruption),
         cmocka_unit_test(a_flipped_bit_in_the_checkpoint_changes_no_batch),
-        cmocka_unit_test(confirmed_epochs_are_not_doubted_after_a_second_crash),
-        cmocka_unit_test(confirmed_epochs_correct_a_batch_after_a_second_crash),
-        cmocka_unit_test(a_replica_that_has_only_a_gap_left_is_copied_again),
+        cmocka_unit_test(a_replica_that_has_only_a_gap_left_needs_its_checkpoint),
         cmocka_unit_test(a_durable_policy_keeps_what_a_lazy_one_has_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

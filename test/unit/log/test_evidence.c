@@ -6,7 +6,7 @@
 #include "log/manifest.h"
 #include "log/path.h"
 #include "log/reopen.h"
-#include "log/splice.h"
+#include "log/scrub.h"
 #include "log/tiered.h"
 #include "log/txn.h"
 #include "log/state.h"
@@ -20,18 +20,26 @@ static void damage_evidence(const struct log_test *t, int combination)
     damage(t, RW_EPOCHS_NAME, (enum fate)(combination / FATES));
 }
 
+static void assert_intact(struct log_test *t, int64_t end)
+{
+    int64_t records = 0;
+    assert_int_equal(log_test_read_all(t, 0, &records), end);
+    assert_int_equal(records, end);
+    assert_int_equal(rw_log_end(t->log), end);
+    assert_int_equal(rw_log_latest_epoch(t->log), 0);
+    assert_false(rw_log_is_damaged(t->log) || rw_log_must_be_copied(t->log));
+}
+
 static void lost_evidence_costs_no_record(void **state)
 {
     (void)state;
     struct log_test t;
     for (int i = 0; i < 4 * COMBINATIONS; i++) {
         const int end = i / 2 % 2 ? END : RECORDS;
-        int64_t records = 0;
         fill(&t, end);
         damage_evidence(&t, i / 4);
         open_log(&t, (struct rw_log_open_args){.is_replica = i % 2});
-        assert_int_equal(log_test_read_all(&t, 0, &records), end);
-        assert_int_equal(records, end);
+        assert_intact(&t, end);
         log_test_deinit(&t);
     }
 }
@@ -52,7 +60,7 @@ static void a_replica_never_takes_a_lost_first_segment_for_deleted(void **state)
     }
 }
 
-static void a_replica_never_presents_a_flipped_epoch_as_fact(void **state)
+static void a_flipped_epoch_is_restored_without_other_evidence(void **state)
 {
     (void)state;
     struct log_test t;
@@ -64,13 +72,13 @@ static void a_replica_never_presents_a_flipped_epoch_as_fact(void **state)
         flip(&t, END - RECORDS, EPOCH_AT, 0x10);
         open_log(&t,
                  (struct rw_log_open_args){.is_replica = true, .recovery_point = i % 2 ? END : 0});
-        assert_true(rw_log_latest_epoch(t.log) == 0 ||
-                    (rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log)));
+        assert_intact(&t, END);
         log_test_deinit(&t);
     }
 }
 
-static void a_compacted_replica_without_a_whole_manifest_doubts_a_final_gap(void **state)
+static void a_flipped_last_offset_of_a_compacted_replica_is_restored_without_the_manifest(
+    void **state)
 {
     (void)state;
     struct log_test t;
@@ -82,7 +90,7 @@ static void a_compacted_replica_without_a_whole_manifest_doubts_a_final_gap(void
         damage(&t, RW_MANIFEST_NAME, (enum fate)(i / 4));
         flip(&t, END - RECORDS, OFFSET_AT, is_flipped ? 0x20 : 0);
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .clean = i / 2 % 2});
-        assert_int_equal(rw_log_is_suspect(t.log), is_flipped);
+        assert_intact(&t, END);
         log_test_deinit(&t);
     }
 }
@@ -102,22 +110,6 @@ static void a_replica_without_a_manifest_does_not_believe_its_checkpoint(void **
     log_test_deinit(&t);
 }
 
-static void a_lazy_replica_is_copied_only_if_its_epochs_decrease(void **state)
-{
-    (void)state;
-    struct log_test t;
-    for (int i = 0; i < 2 * COMBINATIONS; i++) {
-        fill(&t, END);
-        damage_evidence(&t, i / 2);
-        flip(&t, RECORDS, EPOCH_AT, i % 2 ? 0x10 : 0);
-        t.config.flush_messages = 1000;
-        open_log(&t, (struct rw_log_open_args){.is_replica = true});
-        assert_int_equal(rw_log_must_be_copied(t.log), i % 2);
-        assert_int_equal(rw_log_end(t.log), END);
-        log_test_deinit(&t);
-    }
-}
-
 static void a_power_cut_alone_leaves_nothing_unknown_in_a_new_log(void **state)
 {
     (void)state;
@@ -127,8 +119,11 @@ static void a_power_cut_alone_leaves_nothing_unknown_in_a_new_log(void **state)
         append_up_to(&t, END);
         log_test_power_cut(&t, seed);
         open_log(&t, (struct rw_log_open_args){.is_replica = true});
-        assert_false(rw_log_is_suspect(t.log) || rw_log_is_damaged(t.log));
-        assert_int_equal(rw_log_end(t.log), 0); /* acknowledged batches are in the journal */
+        assert_false(rw_log_must_be_copied(t.log) || rw_log_is_damaged(t.log) ||
+                     rw_log_was_short(t.log));
+        int64_t records = 0;
+        log_test_read_all(&t, 0, &records);
+        assert_int_equal(records, rw_log_end(t.log));
         log_test_deinit(&t);
     }
 }
@@ -177,40 +172,17 @@ static void the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected(v
     log_test_deinit(&t);
 }
 
-static void a_flipped_offset_does_not_confirm_the_one_before_it(void **state)
+static void adjacent_flipped_offsets_are_restored(void **state)
 {
     (void)state;
     struct log_test t;
-    struct rw_log_range range;
     fill(&t, SECOND_BASE);
     t.config.cleanup_compact = true;
-    damage(&t, RW_MANIFEST_NAME, LOST); /* it would rule gaps out */
+    damage(&t, RW_MANIFEST_NAME, LOST);
     flip(&t, 0, OFFSET_AT, 0x01);
     flip(&t, RECORDS, OFFSET_AT, 0x20);
     open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = SECOND_BASE});
-    assert_int_equal(rw_log_end(t.log), SECOND_BASE);
-    assert_int_equal(rw_log_read(t.log, 0, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
-    log_test_deinit(&t);
-}
-
-static void a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_log_range range;
-    create(&t);
-    append_up_to(&t, 2 * RECORDS);
-    assert_int_equal(rw_log_roll(t.log), RW_OK);
-    log_test_append(&t, RECORDS, 1000, 20);
-    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
-    log_test_close(&t, false);
-    t.config.cleanup_compact = true;
-    damage(&t, RW_CONTIGUOUS_NAME, LOST);
-    damage(&t, RW_MANIFEST_NAME, LOST);
-    flip(&t, 0, OFFSET_AT, RECORDS);
-    flip(&t, RECORDS, OFFSET_AT, 0x40);
-    open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = SECOND_BASE});
-    assert_int_equal(rw_log_read(t.log, 0, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
+    assert_intact(&t, SECOND_BASE);
     log_test_deinit(&t);
 }
 
@@ -352,13 +324,6 @@ static void records_before_a_skipped_batch_are_not_compacted(void **state)
 
 static const struct rw_log_open_args all_synced = {.recovery_point = END};
 
-/* Leaves `batch` empty unless the first segment has a header that can be rebuilt. */
-static void find_bad_header(struct log_test *t, struct rw_scrub *scrub, struct rw_buf *batch)
-{
-    if (rw_scrub_step(t->log, scrub, SECOND_BASE, UINT32_MAX) == RW_E_CORRUPT)
-        assert_int_equal(rw_scrub_rebuild(t->log, scrub, batch), RW_OK);
-}
-
 static bool scrub_finds_damage(struct log_test *t)
 {
     struct rw_scrub scrub = {0};
@@ -414,118 +379,21 @@ static void an_idle_log_corrects_epochs_again_after_a_full_disk(void **state)
     log_test_deinit(&t);
 }
 
-/* The power fails in that operation of the installation; 0: it does not. */
-static void repair_last_header(struct log_test *t, uint64_t cut_at)
-{
-    struct rw_scrub scrub = {0};
-    struct rw_buf batch = {0};
-    struct rw_splice *splice = NULL;
-    find_bad_header(t, &scrub, &batch);
-    if (batch.n) {
-        assert_int_equal(rw_splice_begin(t->log, &scrub, &splice), RW_OK);
-        rw_splice_make_atomic(splice);
-        assert_int_equal(rw_splice_add(t->log, splice, rw_slice(batch.p, batch.n)), RW_OK);
-        assert_int_equal(rw_splice_finish(t->log, splice), RW_OK);
-        rw_sim_disk_arm(t->disk, &(struct rw_sim_faults){.cut_at = cut_at});
-        assert_true(rw_log_mend(&t->log, splice) == RW_OK || rw_sim_disk_is_cut(t->disk));
-    }
-    rw_splice_free(splice);
-    rw_scrub_deinit(&scrub);
-    rw_buf_deinit(&batch);
-}
-
-static void a_splice_does_not_undo_the_correction_of_an_epoch(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_scrub scrub = {0};
-    struct rw_buf batch = {0};
-    struct rw_splice *splice = NULL;
-    struct rw_log_range range;
-    fill(&t, END);
-    flip(&t, SECOND_BASE - RECORDS, OFFSET_AT, 0x20);
-    open_log(&t, all_synced);
-    find_bad_header(&t, &scrub, &batch);
-    flip(&t, 0, EPOCH_AT, 0x40);
-    assert_int_equal(rw_splice_begin(t.log, &scrub, &splice), RW_OK);
-    rw_splice_make_atomic(splice);
-    assert_int_equal(rw_splice_add(t.log, splice, rw_slice(batch.p, batch.n)), RW_OK);
-    assert_int_equal(rw_splice_finish(t.log, splice), RW_OK);
-    assert_int_equal(rw_log_read(t.log, 0, END, 1, true, &range), RW_OK);
-    rw_log_range_release(&range);
-    assert_int_equal(rw_log_mend(&t.log, splice), RW_E_AGAIN);
-    rw_splice_free(splice);
-    rw_scrub_deinit(&scrub);
-    rw_buf_deinit(&batch);
-    repair_last_header(&t, 0);
-    assert_false(scrub_finds_damage(&t));
-    log_test_deinit(&t);
-}
-
 static void repairing_a_header_never_removes_the_only_copy(void **state)
 {
     (void)state;
     struct log_test t;
     bool was_cut = true;
     for (uint64_t i = 0; was_cut; i++) {
-        int64_t records = 0;
         fill(&t, END);
-        flip(&t, SECOND_BASE - RECORDS, OFFSET_AT, 0x20);
         open_log(&t, all_synced);
-        repair_last_header(&t, 1 + i / 4);
+        flip(&t, SECOND_BASE - RECORDS, OFFSET_AT, 0x20);
+        rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){.cut_at = 1 + i / 4});
+        assert_false(scrub_finds_damage(&t));
         was_cut = rw_sim_disk_is_cut(t.disk);
         log_test_power_cut(&t, i);
         open_log(&t, all_synced);
-        repair_last_header(&t, 0);
-        assert_false(scrub_finds_damage(&t));
-        assert_int_equal(log_test_read_all(&t, 0, &records), END);
-        assert_int_equal(records, END);
-        log_test_deinit(&t);
-    }
-}
-
-static void a_stray_duplicate_is_not_given_the_offset_of_the_next_batch(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_scrub scrub = {0};
-    struct rw_buf batch = {0};
-    uint8_t bytes[1024];
-    size_t got = 0;
-    fill(&t, END);
-    const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
-    struct rw_file *segment = log_test_open_file(&t, "00000000000000000000.log");
-    assert_int_equal(rw_file_read_at(segment, size, bytes, sizeof(bytes), &got), RW_OK);
-    assert_int_equal(got, 2 * size);
-    assert_int_equal(rw_file_write_at(segment, 2 * size, bytes, got), RW_OK);
-    rw_file_close(segment);
-    open_log(&t, all_synced);
-    find_bad_header(&t, &scrub, &batch);
-    assert_int_equal(scrub.offset, SECOND_BASE - RECORDS);
-    assert_int_equal(scrub.damage_bytes, 2 * size);
-    assert_int_equal(batch.n, 0);
-    rw_scrub_deinit(&scrub);
-    rw_buf_deinit(&batch);
-    log_test_deinit(&t);
-}
-
-static void a_replica_rebuilds_no_header_whose_epoch_would_stay_corrupt(void **state)
-{
-    (void)state;
-    for (int has_manifest = 0; has_manifest < 2; has_manifest++) {
-        struct log_test t;
-        struct rw_scrub scrub = {0};
-        struct rw_buf batch = {0};
-        fill(&t, END);
-        damage(&t, RW_MANIFEST_NAME, has_manifest ? INTACT : CORRUPT);
-        flip(&t, 0, OFFSET_AT, 0x20);
-        flip(&t, 0, EPOCH_AT, 0x40);
-        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
-        find_bad_header(&t, &scrub, &batch);
-        assert_int_equal(scrub.damage_below, RECORDS);
-        assert_int_equal(batch.n > 0, has_manifest);
-        rw_scrub_deinit(&scrub);
-        rw_buf_deinit(&batch);
+        assert_intact(&t, END);
         log_test_deinit(&t);
     }
 }
@@ -537,7 +405,10 @@ static void a_replica_remembers_only_the_loss_of_synced_records(void **state)
     char path[128];
     const struct rw_log_open_args args = {.is_replica = true, .recovery_point = END - RECORDS};
     for (int synced = END - RECORDS; synced <= END; synced += RECORDS) {
-        fill(&t, END);
+        fill(&t, END - RECORDS);
+        open_log(&t, args);
+        assert_int_equal(produce(&t, 7, END - RECORDS, (struct rw_append_args){0}), RW_OK);
+        log_test_close(&t, false);
         log_test_file(&t, "00000000000000000012.log", path, sizeof(path));
         rw_sim_disk_shorten(t.disk, path, (uint64_t)t.config.segment_bytes - 1);
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = synced});
@@ -591,41 +462,6 @@ static void only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair(void *
     log_test_deinit(&t);
 }
 
-static void a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap(void **state)
-{
-    (void)state;
-    struct log_test t;
-    for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
-        fill(&t, END);
-        t.config.cleanup_compact = true;
-        open_log(&t, (struct rw_log_open_args){.is_replica = true});
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, END), RW_OK);
-        log_test_close(&t, true);
-        flip(&t, END - RECORDS, OFFSET_AT, is_flipped ? 0x20 : 0);
-        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END + 100});
-        assert_int_equal(rw_log_is_suspect(t.log), is_flipped);
-        log_test_deinit(&t);
-    }
-}
-
-static void a_checkpoint_without_a_checksum_must_agree_with_the_last_batch(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_path checkpoint;
-    for (uint8_t mask = 0; mask < 2; mask++) {
-        fill(&t, END);
-        t.config.cleanup_compact = true;
-        damage(&t, RW_CONTIGUOUS_NAME, LOST);
-        damage(&t, RW_MANIFEST_NAME, LOST);
-        assert_int_equal(rw_path_join(&checkpoint, t.dir, RW_EPOCHS_NAME, NULL), RW_OK);
-        assert_int_equal(rw_sim_disk_rot(t.disk, checkpoint.s, 4, mask), RW_OK);
-        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
-        assert_int_equal(rw_log_is_suspect(t.log), mask);
-        log_test_deinit(&t);
-    }
-}
-
 static void a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment(void **state)
 {
     (void)state;
@@ -636,13 +472,13 @@ static void a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment(void **s
         fill(&t, END);
         t.config.cleanup_compact = true;
         open_log(&t, (struct rw_log_open_args){.is_replica = true});
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, END), RW_OK);
         log_test_close(&t, true);
         assert_int_equal(rw_path_of(&lost, t.dir, SECOND_BASE, RW_SUFFIX_LOG, NULL), RW_OK);
         rw_sim_disk_lose(t.disk, lost.s);
         flip(&t, LAST_KEPT, OFFSET_AT, is_flipped ? LAST_KEPT ^ LAST_LOST : 0);
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
-        assert_int_equal(rw_log_is_suspect(t.log), is_flipped);
+        assert_intact(&t, SECOND_BASE);
+        assert_true(rw_log_was_short(t.log));
         log_test_deinit(&t);
     }
 }
@@ -657,7 +493,6 @@ static void a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset
         fill(&t, END);
         t.config.cleanup_compact = true;
         open_log(&t, all_synced);
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE), RW_OK);
         log_test_close(&t, true);
         damage(&t, "00000000000000000012.log", LOST);
         flip(&t, LAST_KEPT, OFFSET_AT, LAST_KEPT ^ LAST_LOST);
@@ -665,7 +500,7 @@ static void a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset
             open_log(&t, (struct rw_log_open_args){
                              .clean = is_clean, .recovery_point = END, .committed = END});
             assert_int_equal(rw_log_end(t.log), END);
-            for (int offset = LAST_KEPT; offset < END; offset += RECORDS)
+            for (int offset = SECOND_BASE; offset < END; offset += RECORDS)
                 assert_int_equal(rw_log_read(t.log, offset, END, 1, true, &range), RW_E_CORRUPT);
             log_test_close(&t, is_clean);
         }
@@ -710,7 +545,6 @@ static void an_empty_checkpoint_casts_no_doubt_on_deleted_batches(void **state)
         }
         for (int restart = 0; restart < 2; restart++) {
             open_log(&t, args);
-            assert_false(rw_log_is_suspect(t.log));
             assert_false(rw_log_must_be_copied(t.log));
             assert_int_equal(rw_log_end(t.log), RECORDS);
             log_test_close(&t, true);
@@ -749,7 +583,7 @@ static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
 }
 
 /* The second segment was durable only in the journal, which is gone too. */
-static void a_lost_end_that_was_never_synced_may_have_had_a_later_epoch(void **state)
+static void the_epoch_of_a_lost_end_is_known_even_if_it_was_never_synced(void **state)
 {
     (void)state;
     struct log_test t;
@@ -769,18 +603,10 @@ static void a_lost_end_that_was_never_synced_may_have_had_a_later_epoch(void **s
         }
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = END});
         assert_int_equal(rw_log_end(t.log), END);
-        assert_int_equal(rw_log_latest_epoch(t.log), is_synced);
-        assert_int_equal(rw_log_must_be_copied(t.log), !is_synced);
+        assert_int_equal(rw_log_latest_epoch(t.log), 1);
+        assert_false(rw_log_must_be_copied(t.log));
         log_test_deinit(&t);
     }
-}
-
-static int unconfirmed_warnings;
-
-static void count_unconfirmed(struct rw_diag *d, const struct rw_diag_line *line)
-{
-    (void)d;
-    unconfirmed_warnings += strstr(line->msg, "cannot confirm the offsets") != NULL;
 }
 
 /* A compacted log whose first segment has lost all but its first batch. */
@@ -790,33 +616,14 @@ static void fill_and_truncate_compacted(struct log_test *t)
     fill(t, END);
     t->config.cleanup_compact = true;
     open_log(t, all_synced);
-    assert_int_equal(rw_log_admit_gaps_durably(t->log, SECOND_BASE), RW_OK);
     log_test_close(t, true);
     assert_int_equal(rw_path_of(&path, t->dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
     rw_sim_disk_shorten(t->disk, path.s, (uint64_t)t->config.segment_bytes / PER_SEGMENT);
 }
 
-static void a_single_broker_warns_of_a_gap_before_missing_records(void **state)
-{
-    (void)state;
-    struct rw_diag diag = {.write = count_unconfirmed, .min_level = RW_WARN};
-    struct log_test t;
-    for (int is_flipped = 0; is_flipped < 2; is_flipped++) {
-        fill_and_truncate_compacted(&t);
-        if (is_flipped)
-            flip(&t, 0, OFFSET_AT, 4);
-        unconfirmed_warnings = 0;
-        t.env.diag = &diag;
-        open_log(&t, all_synced);
-        assert_int_equal(unconfirmed_warnings, is_flipped);
-        log_test_deinit(&t);
-    }
-}
-
 static void a_corrupt_offset_does_not_hide_a_lost_segment(void **state)
 {
     (void)state;
-    struct rw_diag diag = {.write = count_unconfirmed, .min_level = RW_WARN};
     struct log_test t;
     for (int i = 0; i < 4; i++) {
         const bool is_replica = i % 2, is_lost = i / 2;
@@ -827,31 +634,27 @@ static void a_corrupt_offset_does_not_hide_a_lost_segment(void **state)
         }
         t.config.cleanup_compact = true;
         rw_log_configure(t.log, &t.config);
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE - RECORDS), RW_OK);
         log_test_close(&t, true);
         if (is_lost) {
             flip(&t, 0, OFFSET_AT, RECORDS);
             damage(&t, "00000000000000000004.log", LOST);
         }
-        unconfirmed_warnings = 0;
-        t.env.diag = &diag;
         open_log(&t, (struct rw_log_open_args){
                          .clean = true, .is_replica = is_replica, .recovery_point = SECOND_BASE});
-        assert_int_equal(rw_log_is_suspect(t.log), is_lost && is_replica);
-        assert_int_equal(unconfirmed_warnings, is_lost && !is_replica);
+        assert_int_equal(rw_log_has_damage_in(t.log, (struct rw_range){RECORDS, RECORDS + 1}),
+                         is_lost);
+        assert_false(rw_log_has_damage_in(t.log, (struct rw_range){0, RECORDS}));
         log_test_deinit(&t);
     }
 }
 
-enum { UNCONFIRMED = INT32_MAX };
-
-/* The offset of the first batch that the former copy gives, UNCONFIRMED, or an error. */
+/* The offset of the first batch that the former copy gives, or an error. */
 static int64_t read_former(struct log_test *t, int64_t offset)
 {
     struct rw_log_range range = {0};
-    struct rw_former_read former;
-    const int rc = rw_log_read_former(t->log, offset, 0, UINT32_MAX, &range, &former);
-    const int64_t first = rc ? rc : former.is_confirmed ? range.first_offset : UNCONFIRMED;
+    int64_t dropped_below;
+    const int rc = rw_log_read_former(t->log, offset, UINT32_MAX, &range, &dropped_below);
+    const int64_t first = rc ? rc : range.first_offset;
     rw_log_range_release(&range);
     return first;
 }
@@ -867,42 +670,11 @@ static void a_former_copy_does_not_vouch_for_a_gap_before_missing_records(void *
             flip(&t, 0, OFFSET_AT, RECORDS);
         open_log(&t, (struct rw_log_open_args){.is_replica = true, .synced = END});
         assert_int_equal(rw_log_reset_aside(&t.log, 0), RW_OK);
-        assert_int_equal(read_former(&t, 0), is_flipped ? RW_E_CORRUPT : 0);
-        assert_int_equal(read_former(&t, RECORDS), is_flipped ? UNCONFIRMED : RW_E_CORRUPT);
+        assert_int_equal(read_former(&t, 0), 0);
+        assert_int_equal(read_former(&t, RECORDS), RW_E_CORRUPT);
         assert_int_equal(read_former(&t, SECOND_BASE), SECOND_BASE);
         log_test_deinit(&t);
     }
-}
-
-static void a_last_batch_after_corruption_must_not_end_one_flip_short(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_ranges found;
-    struct rw_log_range range;
-    struct rw_buf batch = {0};
-    struct rw_append_info info;
-    create(&t);
-    t.config.cleanup_compact = true;
-    log_test_close(&t, true);
-    open_log(&t, (struct rw_log_open_args){0});
-    log_test_producer_batch(&batch, -1, -1, -1, RECORDS, 20);
-    for (const int64_t *base = (const int64_t[]){0, 8, 20, 24, -1}; *base >= 0; base++) {
-        rw_store_be64(batch.p, (uint64_t)*base);
-        assert_int_equal(
-            rw_log_append(t.log, batch.p, batch.n, &(struct rw_append_args){.now_ms = 1000}, &info),
-            RW_OK);
-    }
-    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
-    log_test_close(&t, false);
-    flip(&t, RECORDS, MAGIC_AT, 1);       /* of the batch at 8 */
-    flip(&t, 2L * RECORDS, OFFSET_AT, 4); /* 20 becomes 16 */
-    open_log(&t, (struct rw_log_open_args){.synced = 28});
-    assert_int_equal(rw_log_read(t.log, 16, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
-    rw_log_damage(t.log, &found);
-    assert_true(rw_ranges_contain(&found, (struct rw_range){8, 24}));
-    rw_buf_deinit(&batch);
-    log_test_deinit(&t);
 }
 
 /* The count then says that the next batch has the offset which it claims to have. */
@@ -917,8 +689,8 @@ static void a_flipped_count_does_not_confirm_a_flipped_offset(void **state)
         flip(&t, bad + RECORDS, OFFSET_AT, BIT);
         open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE});
         assert_int_equal(rw_log_end(t.log), SECOND_BASE);
-        assert_true(
-            rw_log_has_damage_in(t.log, (struct rw_range){bad + RECORDS, bad + RECORDS + 1}));
+        assert_true(rw_log_has_damage_in(t.log, (struct rw_range){bad, bad + 1}));
+        assert_false(rw_log_has_damage_in(t.log, (struct rw_range){bad + RECORDS, INT64_MAX}));
         log_test_deinit(&t);
     }
 }
@@ -928,15 +700,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lost_evidence_costs_no_record),
         cmocka_unit_test(a_replica_never_takes_a_lost_first_segment_for_deleted),
-        cmocka_unit_test(a_replica_never_presents_a_flipped_epoch_as_fact),
+        cmocka_unit_test(a_flipped_epoch_is_restored_without_other_evidence),
         cmocka_unit_test(a_power_cut_alone_leaves_nothing_unknown_in_a_new_log),
         cmocka_unit_test(a_replica_never_ends_inside_of_a_corrupt_batch),
         cmocka_unit_test(a_corrupt_batch_opens_no_transaction),
-        cmocka_unit_test(a_flipped_offset_does_not_confirm_the_one_before_it),
-        cmocka_unit_test(a_compacted_replica_without_a_whole_manifest_doubts_a_final_gap),
+        cmocka_unit_test(adjacent_flipped_offsets_are_restored),
+        cmocka_unit_test(
+            a_flipped_last_offset_of_a_compacted_replica_is_restored_without_the_manifest),
         cmocka_unit_test(a_replica_without_a_manifest_does_not_believe_its_checkpoint),
-        cmocka_unit_test(a_lazy_replica_is_copied_only_if_its_epochs_decrease),
-        cmocka_unit_test(a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes),
         cmocka_unit_test(deleting_a_skipped_batch_does_not_make_the_producer_state_valid),
         cmocka_unit_test(a_full_disk_does_not_prevent_the_replay_after_a_repair),
         cmocka_unit_test(a_snapshot_before_a_skipped_batch_stays_valid),
@@ -944,28 +715,21 @@ int main(void)
         cmocka_unit_test(restarts_without_the_first_segment_keep_the_first_snapshot),
         cmocka_unit_test(records_before_a_skipped_batch_are_not_compacted),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
-        cmocka_unit_test(a_splice_does_not_undo_the_correction_of_an_epoch),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
-        cmocka_unit_test(a_stray_duplicate_is_not_given_the_offset_of_the_next_batch),
-        cmocka_unit_test(a_replica_rebuilds_no_header_whose_epoch_would_stay_corrupt),
         cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
         cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
         cmocka_unit_test(a_replica_remembers_only_the_loss_of_synced_records),
         cmocka_unit_test(a_log_inherits_the_short_flag_only_until_it_has_a_manifest),
         cmocka_unit_test(only_a_possible_retry_of_a_skipped_batch_waits_for_the_repair),
-        cmocka_unit_test(a_compacted_replica_that_has_lost_its_end_doubts_a_final_gap),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_the_loss_of_the_last_segment),
         cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
         cmocka_unit_test(an_empty_checkpoint_casts_no_doubt_on_deleted_batches),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
-        cmocka_unit_test(a_lost_end_that_was_never_synced_may_have_had_a_later_epoch),
-        cmocka_unit_test(a_single_broker_warns_of_a_gap_before_missing_records),
+        cmocka_unit_test(the_epoch_of_a_lost_end_is_known_even_if_it_was_never_synced),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_a_lost_segment),
         cmocka_unit_test(a_former_copy_does_not_vouch_for_a_gap_before_missing_records),
-        cmocka_unit_test(a_last_batch_after_corruption_must_not_end_one_flip_short),
         cmocka_unit_test(a_flipped_count_does_not_confirm_a_flipped_offset),
-        cmocka_unit_test(a_checkpoint_without_a_checksum_must_agree_with_the_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,15 +48,14 @@ static void too_many_ranges_lose_no_offset(void **state)
 static void a_slot_has_the_documented_bytes(void **state)
 {
     (void)state;
-    const int64_t numbers[] = {9, 1, 2, 3, 4, 5, 6, 10, 20, 30, 40};
+    const int64_t numbers[] = {9, 1, INT64_MAX, -1, 4, 5, 6, 10, 20, 30, 40};
     const struct rw_manifest m = {.first = 1,
-                                  .gaps_below = 2,
-                                  .epochs_crc = 3,
+                                  .indexed_from = INT64_MAX - 2,
                                   .agreed_epoch = 4,
                                   .kafka_cleaned = 5,
                                   .replay_from = 6,
                                   .deleted_below = 7,
-                                  .sealed_below = 8,
+                                  .old = {.sealed_below = 8, .epochs_crc = 3},
                                   .dropped_below = INT64_MAX - 9,
                                   .gaps = {1, {{10, 20}}},
                                   .damage = {1, {{30, 40}}},
@@ -66,7 +65,8 @@ static void a_slot_has_the_documented_bytes(void **state)
     for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
         rw_store_be64(expected + 8 + 8 * i, (uint64_t)numbers[i]);
     expected[sizeof(expected) - 17] = 9;
-    expected[sizeof(expected) - 9] = 8;
+    expected[sizeof(expected) - 65] = 2;
+    rw_store_be64(expected + sizeof(expected) - 16, INT64_MAX);
     expected[sizeof(expected) - 1] = 7;
     rw_store_be32(expected, rw_crc32c(0, expected + 4, sizeof(expected) - 4));
     rw_manifest_encode(&m, 9, slot);

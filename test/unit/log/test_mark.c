@@ -71,7 +71,7 @@ static void a_wrong_bit_below_the_high_watermark_costs_only_its_batch(void **sta
 {
     (void)state;
     struct lone l;
-    const uint64_t places[] = {7, 10, 16, 18, 26, VALUE_AT};
+    const uint64_t places[] = {22, 26, 60, VALUE_AT};
     for (size_t i = 0; i < BATCHES * sizeof(places) / sizeof(*places); i++) {
         const int batch = (int)(i % BATCHES);
         fill(&l, 1);
@@ -79,14 +79,13 @@ static void a_wrong_bit_below_the_high_watermark_costs_only_its_batch(void **sta
         open_log(&l, (struct rw_log_open_args){.committed = END});
         assert_only_damage(&l, batch);
         log_test_power_cut(&l.t, i);
-        /* The manifest is witness enough, but not for the offset of a last batch behind damage. */
-        open_log(&l, (struct rw_log_open_args){.committed = batch == BATCHES - 2 ? END : 0});
+        open_log(&l, (struct rw_log_open_args){0});
         assert_only_damage(&l, batch);
         log_test_deinit(&l.t);
     }
 }
 
-static void so_does_one_above_every_witness_that_no_crash_can_have_left(void **state)
+static void so_does_one_that_only_its_entry_shows_to_be_synced(void **state)
 {
     (void)state;
     struct lone l;
@@ -114,7 +113,7 @@ static void a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_lo
     }
 }
 
-static void a_wrong_length_at_the_mark_costs_no_batch_behind_it(void **state)
+static void a_wrong_length_costs_no_batch(void **state)
 {
     (void)state;
     struct lone l;
@@ -123,12 +122,13 @@ static void a_wrong_length_at_the_mark_costs_no_batch_behind_it(void **state)
         const uint64_t at = l.batch_bytes + 11;
         assert_int_equal(rw_sim_disk_rot(l.t.disk, l.segment.s, at, (uint8_t)(1U << bit)), RW_OK);
         open_log(&l, (struct rw_log_open_args){.is_replica = true, .committed = 2L * RECORDS});
-        assert_only_damage(&l, 1);
+        assert_false(rw_log_is_damaged(l.t.log));
+        assert_int_equal(log_test_read_all(&l.t, 0, NULL), END);
         log_test_deinit(&l.t);
     }
 }
 
-static void an_intact_batch_between_two_wrong_offsets_is_served(void **state)
+static void two_wrong_offsets_cost_no_batch(void **state)
 {
     (void)state;
     struct lone l;
@@ -136,7 +136,7 @@ static void an_intact_batch_between_two_wrong_offsets_is_served(void **state)
     flip(&l, 1, 7);
     assert_int_equal(rw_sim_disk_rot(l.t.disk, l.segment.s, 3 * l.batch_bytes + 7, 2), RW_OK);
     open_log(&l, (struct rw_log_open_args){.committed = END});
-    assert_int_equal(read_at(&l, 2L * RECORDS), RW_OK);
+    assert_int_equal(log_test_read_all(&l.t, 0, NULL), END);
     log_test_deinit(&l.t);
 }
 
@@ -180,10 +180,13 @@ static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **st
     (void)state;
     struct lone l;
     fill(&l, 1000);
-    rw_sim_disk_shorten(l.t.disk, l.segment.s, 3 * l.batch_bytes + VALUE_AT);
-    open_log(&l, (struct rw_log_open_args){.committed = END});
+    open_log(&l, (struct rw_log_open_args){0});
+    log_test_append(&l.t, RECORDS, 1000, 20);
+    log_test_close(&l.t, false);
+    rw_sim_disk_shorten(l.t.disk, l.segment.s, BATCHES * l.batch_bytes + VALUE_AT);
+    open_log(&l, (struct rw_log_open_args){.committed = END + RECORDS});
     assert_false(rw_log_is_damaged(l.t.log));
-    assert_int_equal(rw_log_end(l.t.log), 3 * RECORDS);
+    assert_int_equal(rw_log_end(l.t.log), END);
     log_test_deinit(&l.t);
 }
 
@@ -281,9 +284,10 @@ static void a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fail
         log_test_power_cut(&l.t, i);
         open_log(&l, (struct rw_log_open_args){.is_replica = true});
         if (rw_log_end(l.t.log) < END || !was_cut) {
-            struct rw_former_read former;
-            assert_int_equal(rw_log_read_former(l.t.log, 0, 0, UINT32_MAX, &range, &former), RW_OK);
-            assert_int_equal(former.dropped_below, 0);
+            int64_t dropped_below = -1;
+            assert_int_equal(rw_log_read_former(l.t.log, 0, UINT32_MAX, &range, &dropped_below),
+                             RW_OK);
+            assert_int_equal(dropped_below, 0);
             assert_int_equal(range.n, BATCHES * l.batch_bytes);
             rw_log_range_release(&range);
         }
@@ -433,7 +437,7 @@ static void a_replica_with_an_unreadable_end_can_take_later_batches_from_the_jou
     struct lone l;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         fill(&l, 1);
-        flip(&l, BATCHES - 1, 7);
+        flip(&l, BATCHES - 1, VALUE_AT);
         const struct rw_log_open_args args = {
             .is_replica = true, .committed = END, .journal_from = cases[i].journal_from};
         for (int crash = 0; crash < 2; crash++) {
@@ -492,6 +496,7 @@ static void no_gap_to_the_journal_begins_inside_a_batch(void **state)
     struct lone l;
     fill(&l, 1);
     assert_int_equal(rw_file_remove(&l.t.env, l.segment.s), RW_OK);
+    log_test_remove_batch_indexes(&l.t); /* they would show where that batch begins */
     open_log(&l, (struct rw_log_open_args){
                      .is_replica = true, .committed = END, .journal_from = END, .start_offset = 1});
     assert_int_equal(rw_log_end(l.t.log), 1);
@@ -506,10 +511,10 @@ int main(void)
         cmocka_unit_test(a_compacted_log_rolls_without_a_sync_and_a_power_cut_leaves_no_gap),
         cmocka_unit_test(a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index),
         cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
-        cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
+        cmocka_unit_test(so_does_one_that_only_its_entry_shows_to_be_synced),
         cmocka_unit_test(a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log),
-        cmocka_unit_test(a_wrong_length_at_the_mark_costs_no_batch_behind_it),
-        cmocka_unit_test(an_intact_batch_between_two_wrong_offsets_is_served),
+        cmocka_unit_test(a_wrong_length_costs_no_batch),
+        cmocka_unit_test(two_wrong_offsets_cost_no_batch),
         cmocka_unit_test(a_wrong_epoch_before_a_lost_segment_costs_no_later_segment),
         cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
         cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),

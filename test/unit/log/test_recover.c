@@ -86,20 +86,31 @@ static void a_replica_remembers_its_hole_until_it_begins_anew(void **state)
     log_test_deinit(&t);
 }
 
-/* Recovery would take the lost end of the old segment for the work of compaction. */
-static void a_compacted_log_without_a_manifest_syncs_before_it_rolls(void **state)
+/* Recovery must not take the lost end of the old segment for the work of compaction. */
+static void a_power_cut_after_a_roll_leaves_no_gap_in_a_compacted_log_without_a_manifest(
+    void **state)
 {
     (void)state;
-    struct log_test t;
-    log_test_init(&t);
-    t.config.cleanup_compact = true;
-    t.config.flush_messages = 1;
-    assert_int_equal(log_test_open(&t, false, 0), RW_OK);
-    log_test_append(&t, 10, 1000, 20);
-    assert_int_equal(rw_log_durable(t.log), 0);
-    assert_int_equal(rw_log_roll(t.log), RW_OK);
-    assert_int_equal(rw_log_durable(t.log), 10);
-    log_test_deinit(&t);
+    for (uint64_t seed = 0; seed < 400; seed++) {
+        struct log_test t;
+        int64_t records = 0;
+        log_test_init_sim(&t, seed, false);
+        t.config.cleanup_compact = true;
+        t.config.flush_messages = 1;
+        assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+        for (uint64_t i = 0; i < 6; i++) {
+            log_test_append(&t, 10, 1000, 20);
+            if (i == seed % 8)
+                assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
+            if (i % 2)
+                assert_int_equal(rw_log_roll(t.log), RW_OK);
+        }
+        log_test_power_cut(&t, seed);
+        assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+        log_test_read_all(&t, 0, &records);
+        assert_int_equal(records, rw_log_end(t.log));
+        log_test_deinit(&t);
+    }
 }
 
 /* Rot below the recovery point: kept, reported, and what is intact around it is readable. */
@@ -307,19 +318,22 @@ static void init_with_gap(struct log_test *t)
 }
 
 /* The tail of a segment is missing although the next one is there: what a crash left in a log that
- * has the mark, compaction in one that has not. */
+ * has the mark, compaction in one that has neither the mark nor entries. */
 static void gap_between_segments(void **state)
 {
     (void)state;
-    for (int marked = 0; marked < 2; marked++) {
+    for (int i = 0; i < 4; i++) {
+        const bool marked = i % 2, has_entries = i / 2;
         struct log_test t;
         char path[160];
         init_with_gap(&t);
         log_test_file(&t, ".rollway-contiguous", path, sizeof(path));
         if (!marked)
             assert_int_equal(unlink(path), 0);
+        if (!has_entries)
+            log_test_remove_batch_indexes(&t);
         assert_int_equal(log_test_open(&t, false, 0), RW_OK);
-        assert_int_equal(rw_log_end(t.log), marked ? 5 : 15);
+        assert_int_equal(rw_log_end(t.log), marked || has_entries ? 5 : 15);
         assert_int_equal(access(path, F_OK), marked ? 0 : -1);
         log_test_deinit(&t);
     }
@@ -508,7 +522,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_byte_of_the_last_batch),
         cmocka_unit_test(a_replica_remembers_its_hole_until_it_begins_anew),
-        cmocka_unit_test(a_compacted_log_without_a_manifest_syncs_before_it_rolls),
+        cmocka_unit_test(
+            a_power_cut_after_a_roll_leaves_no_gap_in_a_compacted_log_without_a_manifest),
         cmocka_unit_test(hole_in_what_was_synced),
         cmocka_unit_test(lost_end_of_what_was_synced),
         cmocka_unit_test(torn_middle_segment_ends_the_log),

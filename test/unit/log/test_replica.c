@@ -14,7 +14,7 @@
 #include "log/splice.h"
 #include "sim/disk.h"
 
-static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
+static void a_wrong_epoch_is_corrected(void **state)
 {
     (void)state;
     struct replica r;
@@ -25,8 +25,8 @@ static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
         log_test_close(&r.t, clean);
         flip(&r, batch, EPOCH_AT + (bit == 7 ? 0 : 3), bit);
         open_replica(&r, clean, clean ? end_of(&r) : 0);
-        assert_int_equal(read_batches(&r), clean || batch < BATCHES - 1 ? BATCHES : batch);
-        assert_true(rw_log_latest_epoch(r.t.log) <= epoch_of(BATCHES - 1));
+        assert_int_equal(read_batches(&r), BATCHES);
+        assert_int_equal(rw_log_latest_epoch(r.t.log), epoch_of(BATCHES - 1));
         log_test_deinit(&r.t);
     }
 }
@@ -92,13 +92,12 @@ static void a_wrong_epoch_does_not_get_into_the_cache_after_a_crash(void **state
         log_test_close(&r.t, false);
         flip(&r, batch, EPOCH_AT + 3, 4);
         open_replica(&r, false, recovery_point);
-        assert_true(rw_log_latest_epoch(r.t.log) <= epoch_of(BATCHES - 1));
+        assert_int_equal(rw_log_latest_epoch(r.t.log), epoch_of(BATCHES - 1));
         log_test_deinit(&r.t);
     }
 }
 
-/* Each of these bits takes a batch past its neighbours. The last batch has none behind it. */
-static void a_wrong_offset_is_never_read(void **state)
+static void a_wrong_offset_is_corrected(void **state)
 {
     (void)state;
     struct replica r;
@@ -109,8 +108,8 @@ static void a_wrong_offset_is_never_read(void **state)
         log_test_close(&r.t, clean);
         flip(&r, batch, 7, bit);
         open_replica(&r, clean, clean ? end_of(&r) : 0);
-        assert_true(rw_log_end(r.t.log) <= end_of(&r));
-        assert_int_equal(read_batches(&r), batch);
+        assert_int_equal(rw_log_end(r.t.log), end_of(&r));
+        assert_int_equal(read_batches(&r), BATCHES);
         log_test_deinit(&r.t);
     }
 }
@@ -163,14 +162,13 @@ static void a_damaged_timestamp_makes_no_segment_old(void **state)
     log_test_deinit(&r.t);
 }
 
-/* A wrong length, since reading the producers would show a wrong CRC too. */
 static void damage_that_an_open_passes_over_is_a_hole(void **state)
 {
     (void)state;
     struct replica r;
     fill(&r, RECORDS);
     log_test_close(&r.t, false);
-    flip(&r, BATCHES - PER_SEGMENT, LENGTH_AT, 6);
+    flip(&r, BATCHES - PER_SEGMENT, LAST_OFFSET_DELTA_AT, 6);
     open_replica(&r, false, end_of(&r) - RECORDS);
     assert_true(rw_log_is_damaged(r.t.log));
     log_test_deinit(&r.t);
@@ -275,6 +273,7 @@ static void fill_with_a_gap(struct replica *r, enum gap_maker maker)
     char manifest[128];
     log_test_file(&r->t, RW_MANIFEST_NAME, manifest, sizeof(manifest));
     rw_sim_disk_lose(r->t.disk, manifest);
+    log_test_remove_batch_indexes(&r->t);
     rw_sim_disk_shorten(r->t.disk, segment_of(r, BATCHES - 1).s, 2 * r->batch_bytes);
     if (maker == KAFKA) {
         open_replica(r, true, end);
@@ -381,10 +380,11 @@ static void a_truncation_makes_no_wrong_offset_plausible(void **state)
     flip(&r, 0, 7, 1);
     flip(&r, 1, 7, 1);
     open_replica(&r, true, 2 * r.stride);
-    assert_int_equal(read_batches(&r), 0);
+    assert_int_equal(read_batches(&r), 2);
     log_test_deinit(&r.t);
 }
 
+/* Only old data can have such bytes, because entries fix the positions. */
 static void insert_zeros_after(struct replica *r, int batch)
 {
     static const uint8_t zeros[100];
@@ -397,6 +397,8 @@ static void insert_zeros_after(struct replica *r, int batch)
     rw_buf_add(&bytes, old.p + at, PER_SEGMENT * r->batch_bytes - at);
     assert_int_equal(rw_file_replace(&r->t.env, path.s, bytes.p, bytes.n, true), RW_OK);
     rw_buf_deinit(&bytes);
+    log_test_remove_batch_indexes(&r->t);
+    assert_int_equal(rw_file_remove_in(&r->t.env, r->t.dir, RW_MANIFEST_NAME), RW_OK);
 }
 
 static void splice_in(struct replica *r, const struct rw_scrub *s, const struct rw_buf *batches)
@@ -512,7 +514,8 @@ static void a_gap_that_was_copied_is_no_wrong_offset(void **state)
         if (is_damaged)
             flip(&r, BATCHES - 1, 7, 0);
         open_replica(&r, false, 0);
-        assert_int_equal(rw_log_end(r.t.log), end_of(&r) - (is_damaged ? r.stride : 0));
+        assert_int_equal(rw_log_end(r.t.log), end_of(&r));
+        assert_int_equal(read_batches(&r), BATCHES);
         log_test_deinit(&r.t);
     }
 }
@@ -524,8 +527,8 @@ static struct rw_path manifest_of(const struct replica *r)
     return path;
 }
 
-/* One batch, a manifest that denies gaps, and then a batch behind a gap. */
-static void copy_a_gap(struct replica *r, struct rw_buf *ret_old_manifest)
+/* One batch, and then a batch behind a gap. */
+static void copy_a_gap(struct replica *r)
 {
     log_test_init_sim(&r->t, 1, false);
     r->stride = 10;
@@ -533,7 +536,6 @@ static void copy_a_gap(struct replica *r, struct rw_buf *ret_old_manifest)
     open_replica(r, false, 0);
     copy_batch(r, 0, epoch_of(0));
     assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
-    assert_int_equal(rw_file_load(&r->t.env, manifest_of(r).s, ret_old_manifest), RW_OK);
     copy_batch(r, r->stride, epoch_of(1));
     assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
     assert_int_equal(rw_log_dropped_below(r->t.log), r->stride + RECORDS);
@@ -544,8 +546,7 @@ static void a_wrong_bit_in_the_manifest_turns_no_gap_into_damage(void **state)
     (void)state;
     for (size_t slot = 0; slot < 2; slot++) {
         struct replica r;
-        struct rw_buf old = {0};
-        copy_a_gap(&r, &old);
+        copy_a_gap(&r);
         log_test_close(&r.t, false);
         assert_int_equal(
             rw_sim_disk_rot(r.t.disk, manifest_of(&r).s, slot * RW_MANIFEST_SLOT_BYTES + 1000, 1),
@@ -554,34 +555,8 @@ static void a_wrong_bit_in_the_manifest_turns_no_gap_into_damage(void **state)
         assert_false(rw_log_is_damaged(r.t.log));
         assert_int_equal(read_batches(&r), 2);
         assert_int_equal(rw_log_dropped_below(r.t.log), r.stride + RECORDS);
-        rw_buf_deinit(&old);
         log_test_deinit(&r.t);
     }
-}
-
-static void a_gap_that_another_replica_confirms_is_no_damage_any_more(void **state)
-{
-    (void)state;
-    struct replica r;
-    struct rw_scrub s = {0};
-    struct rw_buf old = {0}, given = {0};
-    copy_a_gap(&r, &old);
-    assert_int_equal(rw_log_roll(r.t.log), RW_OK);
-    log_test_close(&r.t, true);
-    assert_int_equal(rw_file_replace(&r.t.env, manifest_of(&r).s, old.p, old.n, true), RW_OK);
-    open_replica(&r, true, r.stride + RECORDS);
-    assert_int_equal(rw_scrub_step(r.t.log, &s, r.stride + RECORDS, 1 << 20), RW_E_CORRUPT);
-    assert_int_equal(offer(&r, &s, &given, r.stride), RW_OK);
-    assert_int_equal(rw_scrub_step(r.t.log, &s, r.stride + RECORDS, 1 << 20), 0);
-    assert_int_equal(rw_log_store_damage(r.t.log), RW_OK);
-    rw_scrub_deinit(&s);
-    log_test_close(&r.t, false);
-    open_replica(&r, false, r.stride + RECORDS);
-    assert_false(rw_log_is_damaged(r.t.log));
-    assert_int_equal(read_batches(&r), 2);
-    rw_buf_deinit(&given);
-    rw_buf_deinit(&old);
-    log_test_deinit(&r.t);
 }
 
 static void a_clean_stop_vouches_for_nothing_without_recovery_points(void **state)
@@ -665,7 +640,7 @@ static void a_damaged_checkpoint_is_not_believed_by_the_open_after_next(void **s
     log_test_deinit(&r.t);
 }
 
-static void a_wrong_epoch_is_noticed_without_the_checkpoint_too(void **state)
+static void a_wrong_epoch_is_corrected_without_the_checkpoint_too(void **state)
 {
     (void)state;
     struct replica r;
@@ -683,7 +658,8 @@ static void a_wrong_epoch_is_noticed_without_the_checkpoint_too(void **state)
         if (batch < BATCHES)
             flip(&r, batch, EPOCH_AT + 3, bit);
         open_replica(&r, clean, clean ? end_of(&r) : 0);
-        assert_int_equal(rw_log_is_suspect(r.t.log), batch < BATCHES);
+        assert_int_equal(read_batches(&r), BATCHES);
+        assert_int_equal(rw_log_latest_epoch(r.t.log), epoch_of(BATCHES - 1));
         log_test_deinit(&r.t);
     }
 }
@@ -791,12 +767,12 @@ static void a_wrong_epoch_is_corrected_in_the_batch_that_held_the_log_start(void
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_wrong_epoch_is_corrected_or_cut_and_never_read),
+        cmocka_unit_test(a_wrong_epoch_is_corrected),
         cmocka_unit_test(a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space),
         cmocka_unit_test(a_wrong_epoch_is_corrected_at_the_first_read_after_a_full_disk),
         cmocka_unit_test(a_wrong_epoch_is_corrected_after_a_crash_has_undone_a_trim),
         cmocka_unit_test(a_wrong_epoch_does_not_get_into_the_cache_after_a_crash),
-        cmocka_unit_test(a_wrong_offset_is_never_read),
+        cmocka_unit_test(a_wrong_offset_is_corrected),
         cmocka_unit_test(a_damaged_last_batch_does_not_move_the_end),
         cmocka_unit_test(producers_are_not_read_from_a_damaged_batch_in_silence),
         cmocka_unit_test(a_damaged_timestamp_makes_no_segment_old),
@@ -815,12 +791,11 @@ int main(void)
         cmocka_unit_test(an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do),
         cmocka_unit_test(a_gap_that_was_copied_is_no_wrong_offset),
         cmocka_unit_test(a_wrong_bit_in_the_manifest_turns_no_gap_into_damage),
-        cmocka_unit_test(a_gap_that_another_replica_confirms_is_no_damage_any_more),
         cmocka_unit_test(a_clean_stop_vouches_for_nothing_without_recovery_points),
         cmocka_unit_test(epochs_that_go_back_are_not_cut),
         cmocka_unit_test(a_damaged_epoch_checkpoint_is_made_again),
         cmocka_unit_test(a_damaged_checkpoint_is_not_believed_by_the_open_after_next),
-        cmocka_unit_test(a_wrong_epoch_is_noticed_without_the_checkpoint_too),
+        cmocka_unit_test(a_wrong_epoch_is_corrected_without_the_checkpoint_too),
         cmocka_unit_test(a_full_disk_leaves_no_log_without_its_promise),
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
         cmocka_unit_test(nor_one_whose_checksum_line_is_damaged_too),

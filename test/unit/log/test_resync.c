@@ -17,8 +17,10 @@ static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **stat
     assert_true(2 * size < 512);
     t.config.segment_bytes *= 2;
     rw_log_configure(t.log, &t.config);
-    append_up_to(&t, END);
+    append_up_to(&t, RECORDS);
     assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    for (int offset = RECORDS; offset < END; offset += RECORDS)
+        assert_int_equal(produce(&t, 7, offset, (struct rw_append_args){0}), RW_OK);
     log_test_close(&t, false);
     assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
     assert_int_equal(rw_file_load(&t.env, path.s, &bytes), RW_OK);
@@ -72,21 +74,6 @@ static void a_leader_epoch_is_not_taken_for_the_magic_byte(void **state)
     log_test_deinit(&t);
 }
 
-/* The corrupt delta leads to offset 8, where the next batch would end at the synced mark. */
-static void two_flipped_bits_are_no_reason_to_doubt_an_offset(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_path path;
-    fill(&t, SECOND_BASE);
-    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
-    rw_sim_disk_shorten(t.disk, path.s, (uint64_t)t.config.segment_bytes / PER_SEGMENT * 2);
-    flip(&t, 0, LAST_OFFSET_DELTA_AT, RECORDS);
-    open_log(&t, (struct rw_log_open_args){.synced = SECOND_BASE});
-    assert_false(rw_log_has_damage_in(t.log, (struct rw_range){RECORDS, 2L * RECORDS}));
-    log_test_deinit(&t);
-}
-
 static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **state)
 {
     (void)state;
@@ -111,13 +98,13 @@ static void a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log(vo
         t.config.index_interval_bytes = INT32_MAX; /* an entry would lead past the corruption */
         rw_log_configure(t.log, &t.config);
         append_up_to(&t, END);
-        assert_int_equal(rw_log_admit_gaps_durably(t.log, SECOND_BASE + RECORDS), RW_OK);
         log_test_close(&t, true);
         flip(&t, END - 2 * RECORDS, MAGIC_AT, 1);
         flip(&t, END - RECORDS, OFFSET_AT, 0x40);
         open_log(&t, args);
-        assert_in_range(rw_log_end(t.log), args.is_replica ? SECOND_BASE + RECORDS : END, END);
-        assert_false(rw_log_has_damage_in(t.log, (struct rw_range){END, INT64_MAX}));
+        assert_int_equal(log_test_read_all(&t, 0, NULL), END);
+        assert_int_equal(rw_log_end(t.log), END);
+        assert_false(rw_log_is_damaged(t.log));
         log_test_deinit(&t);
     }
 }
@@ -128,7 +115,6 @@ int main(void)
         cmocka_unit_test(corruption_does_not_hide_an_unsynced_batch_that_was_lost),
         cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
         cmocka_unit_test(a_leader_epoch_is_not_taken_for_the_magic_byte),
-        cmocka_unit_test(two_flipped_bits_are_no_reason_to_doubt_an_offset),
         cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
         cmocka_unit_test(a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log),
     };

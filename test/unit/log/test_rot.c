@@ -126,8 +126,8 @@ static int read_one(struct rw_log *log, int64_t offset)
     return found;
 }
 
-/* `damaged`: offset of the batch that was hit; -1: none. `tells`: verification must notice. */
-static void check(struct log_test *t, enum mode mode, int64_t damaged, bool tells)
+/* `damaged`: offset of the batch that was hit; -1: none.  */
+static void check(struct log_test *t, enum mode mode, int64_t damaged)
 {
     open_as(t, mode);
     int64_t end = rw_log_end(t->log);
@@ -142,9 +142,9 @@ static void check(struct log_test *t, enum mode mode, int64_t damaged, bool tell
     assert_int_equal(rw_log_verify(t->log, &v), RW_OK);
     uint64_t rest = 0;
     assert_int_equal(rw_log_trailing_bytes(t->log, &rest), RW_OK);
-    if (tells)
+    if (damaged >= 0)
         assert_true(v.bad_batches > 0 || rest > 0);
-    if (damaged < 0)
+    else
         assert_int_equal(v.bad_batches, 0);
     log_test_close(t, false);
 }
@@ -190,12 +190,12 @@ static void any_bit_of(const char *suffix, uint64_t some)
         for (uint64_t bit = (uint64_t)s; bit < size * 8; bit += stride(some)) {
             int64_t hit = is_log ? 12 * s + PER_BATCH * (int64_t)(bit / 8 / batch) : -1;
             uint64_t at = is_log ? bit / 8 % batch : 0;
-            bool epoch = at >= 12 && at < 16; /* outside of the CRC, and any number can be right */
+            const bool is_lost = at >= RW_BATCH_CRC_FROM; /* else its entry restores it */
             for (enum mode mode = CLEAN; mode < (is_log ? READING : MODES); mode++) {
                 struct log_test t;
                 fill(&t);
                 flip(&t, name, bit);
-                check(&t, mode, hit, is_log && !epoch);
+                check(&t, mode, is_lost ? hit : -1);
                 if (!is_log)
                     check_times(&t, mode);
                 log_test_deinit(&t);
@@ -236,7 +236,7 @@ static void an_index_cut_between_entries(void **state)
                     struct log_test t;
                     fill(&t);
                     cut_file(&t, name, size);
-                    check(&t, mode, -1, false);
+                    check(&t, mode, -1);
                     check_times(&t, mode);
                     log_test_deinit(&t);
                 }
@@ -250,6 +250,7 @@ static void any_bit_of_an_index(void **state)
     (void)state;
     any_bit_of(".index", 7);
     any_bit_of(".timeindex", 1);
+    any_bit_of(".batchindex", 13);
 }
 
 int main(void)

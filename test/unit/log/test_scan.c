@@ -84,33 +84,6 @@ static void small_batches_together(void **state)
     assert_int_equal(c.reads, 3);
 }
 
-/* Corruption that covers no offset would pass for stray bytes, and would never be repaired. */
-static void the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch(void **state)
-{
-    (void)state;
-    enum { COUNT_AT = 57 };
-    const int64_t offsets[] = {0, 0 /* was 8 */, 12, 13};
-    struct counting c = {.file = {.ops = &counting_ops}};
-    struct rw_scan scan;
-    const uint8_t *bytes;
-    bool skipped = false;
-    for (size_t i = 0; i < sizeof(offsets) / sizeof(*offsets); i++) {
-        struct rw_buf batch = {0};
-        log_test_batch(&batch, 1, 1000, 10);
-        rw_batch_set_base_offset(batch.p, offsets[i]);
-        rw_buf_add(&c.bytes, batch.p, batch.n);
-        rw_buf_deinit(&batch);
-    }
-    rw_store_be32(c.bytes.p + COUNT_AT, 0);
-    rw_scan_init(&scan, &c.file, 0, c.bytes.n, NULL, CHUNK);
-    rw_scan_expect(&scan, 0, 14, false);
-    assert_int_equal(rw_scan_next_intact(&scan, &bytes, &skipped), 1);
-    assert_true(skipped);
-    assert_int_equal(scan.batch.base_offset, 12);
-    rw_scan_deinit(&scan);
-    rw_buf_deinit(&c.bytes);
-}
-
 /* Three batches of two records, at 0, `second` and 30. The header of the first is changed to these
  * values, and its CRC is wrong. Returns the offset of the first batch that the scan accepts. */
 static int64_t offset_after_corruption(uint32_t last_offset_delta, uint32_t count, int64_t second)
@@ -141,13 +114,6 @@ static int64_t offset_after_corruption(uint32_t last_offset_delta, uint32_t coun
     return offset;
 }
 
-static void an_offset_within_a_corrupt_batch_is_not_believed(void **state)
-{
-    (void)state;
-    assert_int_equal(offset_after_corruption(1, 2, 17 ^ 16), 30);
-    assert_int_equal(offset_after_corruption(3, 1, 5 ^ 4), 30); /* compaction has left one record */
-}
-
 static void a_corrupt_last_offset_delta_does_not_cost_the_next_batch(void **state)
 {
     (void)state;
@@ -159,8 +125,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(headers_of_large_batches_only), cmocka_unit_test(small_batches_together),
-        cmocka_unit_test(the_offset_of_a_corrupt_empty_batch_is_not_given_to_the_next_batch),
-        cmocka_unit_test(an_offset_within_a_corrupt_batch_is_not_believed),
         cmocka_unit_test(a_corrupt_last_offset_delta_does_not_cost_the_next_batch)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

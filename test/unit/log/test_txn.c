@@ -117,14 +117,13 @@ static void a_corrupt_offset_after_a_range_hides_no_aborted_transaction(void **s
     for (uint8_t bits = 0; bits < 16; bits++) {
         struct rw_txn_index found = {0};
         assert_int_equal(rw_sim_disk_rot(t.disk, segment.s, bytes + 7, bits), RW_OK);
-        assert_int_equal(rw_log_read(t.log, 0, 10, bits ? UINT32_MAX : bytes, true, &range), RW_OK);
+        assert_int_equal(rw_log_read(t.log, 0, 10, bytes, true, &range), RW_OK);
         assert_int_equal(range.n, bytes);
         assert_int_equal(rw_log_aborted_in(t.log, &range, 10, &found), RW_OK);
         assert_true(rw_txn_index_covers(&found, 7, 6));
-        assert_true(bits || found.n == 1);
+        assert_int_equal(found.n, 1);
         rw_txn_index_deinit(&found);
         rw_log_range_release(&range);
-        assert_int_equal(rw_sim_disk_rot(t.disk, segment.s, bytes + 7, bits), RW_OK);
     }
     log_test_deinit(&t);
 }
@@ -165,11 +164,6 @@ static bool is_aborted(struct log_test *t, int64_t offset)
     const bool is = rw_txn_index_covers(&found, 7, offset);
     rw_txn_index_deinit(&found);
     return is;
-}
-
-static bool is_in_leader_epoch(uint64_t byte)
-{
-    return byte >= 12 && byte < 16;
 }
 
 /* DATA: its transaction is still open. */
@@ -336,7 +330,7 @@ static void a_transaction_with_a_corrupt_marker_is_undecided_until_the_repair(vo
     (void)state;
     for (uint64_t i = 0; i / 2 < MARKER_BYTES; i++) {
         const enum kind first = i % 2 ? ABORT : COMMIT;
-        if (is_in_leader_epoch(i / 2))
+        if (i / 2 < RW_BATCH_CRC_FROM) /* its entry restores these bytes */
             continue;
         const uint64_t at = write_two_transactions(&t, first) + i / 2;
         flip_and_recover(&t, at);

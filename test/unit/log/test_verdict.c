@@ -15,48 +15,36 @@ static int pick(int *number, int n)
 
 static void pick_files(int *number, struct rw_log_evidence *e, struct rw_manifest *m)
 {
-    const int64_t stored[] = {RW_NO_EPOCHS_CRC, RW_NO_EPOCHS_FILE_CRC, CRC};
+    const int64_t crcs[] = {RW_NO_EPOCHS_CRC, CRC, OTHER_CRC};
     const int64_t first_starts[] = {0, BASE, INT64_MAX};
-    int manifest = pick(number, 2 + 3 * 2 * 2 * 2 * 2) - 2,
-        epochs = pick(number, 2 + 3 * 2 * 2) - 2;
+    int manifest = pick(number, 2 + 2 * 2 * 2 * 2) - 2;
     e->manifest_state = manifest < 0 ? (enum rw_file_state)(manifest + 2) : RW_FILE_READABLE;
-    e->epochs_state = epochs < 0 ? (enum rw_file_state)(epochs + 2) : RW_FILE_READABLE;
     if (manifest >= 0) {
-        m->epochs_crc = stored[pick(&manifest, 3)];
-        m->outdated_epochs_crc = pick(&manifest, 2) ? CRC : 0;
+        m->old.epochs_crc = crcs[pick(&manifest, 2)];
         m->first = pick(&manifest, 2) ? BASE : 0;
-        m->sealed_below = BASE;
-        e->has_bad_slot = pick(&manifest, 2);
+        m->indexed_from = pick(&manifest, 2) ? 0 : INT64_MAX;
         e->was_synced_always = pick(&manifest, 2);
     }
-    if (epochs >= 0) {
-        e->first_epoch_start = first_starts[pick(&epochs, 3)];
-        e->epochs_crc = pick(&epochs, 2) ? CRC : OTHER_CRC;
-        e->previous_epochs_crc = pick(&epochs, 2) ? CRC : RW_NO_EPOCHS_CRC;
-    }
+    e->first_epoch_start = first_starts[pick(number, 3)];
+    e->epochs_crc = crcs[pick(number, 3)];
 }
 
 /* False: there are fewer combinations. */
 static bool make_evidence(int number, struct rw_log_evidence *e, struct rw_manifest *m)
 {
-    enum { READER, LIBRARY, SINGLE_BROKER, REPLICA, OPENERS };
+    enum { LIBRARY, SINGLE_BROKER, REPLICA, OPENERS };
     const int opener = pick(&number, OPENERS);
-    *e = (struct rw_log_evidence){.read_only = opener == READER,
-                                  .is_served = opener >= SINGLE_BROKER,
+    *e = (struct rw_log_evidence){.is_served = opener >= SINGLE_BROKER,
                                   .is_replica = opener == REPLICA,
                                   .synced = SYNCED,
                                   .committed = COMMITTED,
                                   .first_base = BASE,
                                   .last_base = LAST_BASE,
-                                  .manifest = m,
-                                  .previous_epochs_crc = RW_NO_EPOCHS_CRC,
-                                  .first_epoch_start = INT64_MAX};
+                                  .manifest = m};
     rw_manifest_init(m);
     e->start = pick(&number, 2) ? BASE : 0;
-    e->is_synced_always = pick(&number, 2);
     e->is_compacted = pick(&number, 2);
     e->is_untiered = pick(&number, 2);
-    e->is_contiguous = pick(&number, 2);
     e->is_empty = pick(&number, 2);
     e->has_own_files = pick(&number, 2);
     e->has_old_labels = pick(&number, 2);
@@ -65,19 +53,16 @@ static bool make_evidence(int number, struct rw_log_evidence *e, struct rw_manif
     return number == 0;
 }
 
-static void check_epochs(const struct rw_log_evidence *e, const struct rw_recovery_verdict *v)
+static void check_old_data(const struct rw_log_evidence *e, const struct rw_recovery_verdict *v)
 {
-    const int64_t stored = e->manifest->epochs_crc;
-    const bool matches = stored == CRC && (e->epochs_crc == CRC ||
-                                           (e->previous_epochs_crc == CRC && !e->has_bad_slot));
-    const bool is_unflushed =
-        stored == RW_NO_EPOCHS_FILE_CRC && e->epochs_state == RW_FILE_MISSING && !e->has_bad_slot;
-    assert_int_equal(v->epochs == RW_EPOCHS_VERIFIED, matches || is_unflushed);
-    /* The next open must not take more for proven than this one. */
-    assert_int_equal(v->epochs_crc != RW_NO_EPOCHS_CRC, v->epochs == RW_EPOCHS_VERIFIED);
-    const bool has_changed = e->manifest->outdated_epochs_crc == CRC && e->epochs_crc != CRC;
-    if (stored != RW_NO_EPOCHS_CRC || has_changed || e->manifest_state == RW_FILE_CORRUPT)
-        assert_int_not_equal(v->epochs, RW_EPOCHS_UNCHECKED);
+    const bool has_crc = e->manifest->old.epochs_crc == CRC;
+    assert_int_equal(v->is_checkpoint_verified, has_crc && e->epochs_crc == CRC);
+    assert_int_equal(v->is_checkpoint_refuted, has_crc && e->epochs_crc != CRC);
+    if (e->manifest_state == RW_FILE_READABLE)
+        assert_int_equal(v->are_entries_outdated, e->manifest->indexed_from == INT64_MAX);
+    else /* losing the manifest alone does not cost the entries */
+        assert_int_equal(v->are_entries_outdated,
+                         e->has_old_labels || e->manifest->kafka_cleaned >= 0);
 }
 
 static void check_start(const struct rw_log_evidence *e, const struct rw_recovery_verdict *v)
@@ -89,18 +74,6 @@ static void check_start(const struct rw_log_evidence *e, const struct rw_recover
         assert_int_equal(v->first >= BASE || e->start == BASE, is_proven_deleted);
 }
 
-static void check_lost_manifest(const struct rw_log_evidence *e,
-                                const struct rw_recovery_verdict *v)
-{
-    if (e->is_served && e->manifest->kafka_cleaned < 0)
-        assert_int_equal(v->must_confirm_gaps, e->manifest_state != RW_FILE_READABLE);
-    if (e->manifest_state == RW_FILE_READABLE)
-        return;
-    assert_int_equal(v->sealed_below, INT64_MAX); /* no gap is taken for a torn end */
-    if (e->epochs_state != RW_FILE_READABLE)
-        assert_int_equal(v->epochs, RW_EPOCHS_UNKNOWN);
-}
-
 static void only_proven_facts_are_believed(void **state)
 {
     (void)state;
@@ -110,54 +83,58 @@ static void only_proven_facts_are_believed(void **state)
     for (; make_evidence(n, &e, &m); n++) {
         const struct rw_recovery_verdict v = rw_verdict_of_log(&e);
         assert_in_range(v.synced, SYNCED, COMMITTED);
-        if (e.is_served && e.manifest_state != RW_FILE_READABLE)
-            assert_int_equal(v.synced == COMMITTED, e.is_synced_always);
+        assert_int_equal(v.synced == COMMITTED,
+                         e.manifest_state == RW_FILE_READABLE ? e.was_synced_always : e.is_served);
         if (e.manifest_state == RW_FILE_READABLE || !e.is_served)
             assert_true(v.first == m.first && !v.is_start_unknown);
-        if (!e.read_only)
-            check_epochs(&e, &v);
+        check_old_data(&e, &v);
         if (!e.is_replica || e.is_empty || e.has_old_labels)
             continue;
         if (e.has_own_files || e.is_compacted || e.is_untiered)
             check_start(&e, &v);
-        if (e.has_own_files || e.is_compacted)
-            check_lost_manifest(&e, &v);
+        if (m.kafka_cleaned < 0)
+            assert_int_equal(v.must_confirm_gaps, e.manifest_state != RW_FILE_READABLE);
     }
-    assert_true(n > 100000);
+    assert_true(n > 50000);
 }
 
-static void a_corrupt_batch_never_sets_an_end_that_only_one_field_states(void **state)
+/* The table of verdict.h. */
+static void each_row_has_its_verdicts(void **state)
 {
     (void)state;
-    int kept = 0;
-    for (int n = 0; n < 4 * 4 * 5 * 4 * 16; n++) {
-        struct rw_batch_evidence e;
-        int number = n;
-        e.claimed_end = pick(&number, 4);
-        e.known_end = pick(&number, 4);
-        e.next_offset = pick(&number, 5) - 1;
-        e.synced = pick(&number, 4);
-        e.count_agrees = pick(&number, 2);
-        e.is_last = pick(&number, 2);
-        e.is_next_intact = pick(&number, 2);
-        e.may_be_unsynced = pick(&number, 2);
-        if (!rw_verdict_keeps_batch(&e))
-            continue;
-        kept++;
-        if (e.next_offset < 0)
-            assert_true(e.is_last && e.claimed_end == e.known_end);
-        else
-            assert_true(e.claimed_end == e.next_offset || e.count_agrees);
-        assert_true(e.claimed_end <= e.synced || (e.is_next_intact && !e.may_be_unsynced));
+    static const struct {
+        struct rw_batch_evidence evidence;
+        enum rw_batch_verdict below, above;
+    } rows[] = {
+        {{.has_entry = true, .is_intact = true}, RW_BATCH_KEEP, RW_BATCH_KEEP},
+        {{.has_entry = true, .is_other_batch = true}, RW_BATCH_REWRITTEN, RW_BATCH_REWRITTEN},
+        {{.has_entry = true}, RW_BATCH_CORRUPT, RW_BATCH_END},
+        {{.has_entry = true, .is_old = true}, RW_BATCH_CORRUPT, RW_BATCH_END},
+        {{.is_intact = true}, RW_BATCH_INDEX, RW_BATCH_INDEX},
+        {{.is_intact = true, .is_break = true, .is_old = true}, RW_BATCH_INDEX, RW_BATCH_INDEX},
+        {{.is_intact = true, .is_break = true, .is_in_checkpoint = true},
+         RW_BATCH_INDEX,
+         RW_BATCH_INDEX},
+        {{.is_intact = true, .is_break = true, .ends_below_mark = true},
+         RW_BATCH_ADOPT,
+         RW_BATCH_END},
+        {{.is_intact = true, .is_break = true}, RW_BATCH_SEARCH, RW_BATCH_END},
+        {{.is_old = true}, RW_BATCH_SEARCH, RW_BATCH_END},
+        {{.has_entry = false}, RW_BATCH_SEARCH, RW_BATCH_END},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        struct rw_batch_evidence e = rows[i].evidence;
+        assert_int_equal(rw_verdict_of_batch(&e), rows[i].above);
+        e.is_below_mark = true;
+        assert_int_equal(rw_verdict_of_batch(&e), rows[i].below);
     }
-    assert_true(kept > 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_proven_facts_are_believed),
-        cmocka_unit_test(a_corrupt_batch_never_sets_an_end_that_only_one_field_states),
+        cmocka_unit_test(each_row_has_its_verdicts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,6 +48,7 @@ static void a_file_that_was_cut_is_told(void **state)
     struct rw_file *f = log_test_open_file(&t, "00000000000000000000.log");
     assert_int_equal(f->ops->truncate(f, 10), RW_OK);
     rw_file_close(f);
+    rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){0});
     assert_int_equal(rw_log_write_again(t.log), RW_E_CORRUPT);
     log_test_power_cut(&t, 1);
     log_test_deinit(&t);
@@ -62,7 +63,6 @@ static void a_repair_whose_sync_failed_is_written_again_before_it_counts(void **
         struct rw_path path;
         struct rw_buf intact = {0};
         struct rw_scrub scrub = {0};
-        int64_t next;
         log_test_init_sim(&t, seed, true);
         assert_int_equal(log_test_open(&t, false, 0), RW_OK);
         for (int i = 0; i < BATCHES; i++)
@@ -75,8 +75,7 @@ static void a_repair_whose_sync_failed_is_written_again_before_it_counts(void **
         assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
         assert_int_equal(rw_scrub_step(t.log, &scrub, RECORDS, intact.n), RW_E_CORRUPT);
         rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){.sync_at = 1});
-        assert_int_not_equal(rw_scrub_patch(t.log, &scrub, rw_slice(intact.p, intact.n), &next),
-                             RW_OK);
+        assert_int_not_equal(rw_scrub_patch(t.log, &scrub, rw_slice(intact.p, intact.n)), RW_OK);
         rw_scrub_deinit(&scrub);
         (void)rw_log_close(t.log, false); /* it reports the same failure */
         for (int cuts = 0; cuts < 2; cuts++) {
