@@ -223,8 +223,10 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     rw_log_unlock(log);
     /* The indexes and the end must be on disk before the recovery point passes `base`. With
      * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
-     * in any case, since it rolls on an event loop. */
-    const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail;
+     * in any case, since it rolls on an event loop. But if a truncation has left the end in a gap,
+     * no flush is due, and only the closing entry tells that gap from a loss. */
+    const bool ends_in_gap = rw_entry_end_offset(&old->batches.last) < atomic_load(&log->end);
+    const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail && !ends_in_gap;
     const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
     rc = done ? rw_log_sync_directory(log) : RW_OK;
     if (rc)
