@@ -228,7 +228,10 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     const bool ends_in_gap = rw_entry_end_offset(&old->batches.last) < atomic_load(&log->end);
     const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail && !ends_in_gap;
     const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
-    rc = done ? rw_log_sync_directory(log) : RW_OK;
+    /* Without a manifest, a segment that lacks its batch index passes for old data, and an end that
+     * a power failure has cost it for a gap. */
+    const bool needs_names = !is_brokers(log) && !log->contiguous;
+    rc = done || needs_names ? rw_log_sync_directory(log) : RW_OK;
     if (rc)
         return rc;
     if (done && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
