@@ -68,7 +68,8 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
     struct rw_recovery_verdict v = {
         .synced = judge_synced(e),
         .are_entries_outdated =
-            (has_manifest(e) || e->has_old_labels) && e->manifest->indexed_from == INT64_MAX,
+            (has_manifest(e) || e->has_old_labels || e->manifest->kafka_cleaned >= 0) &&
+            e->manifest->indexed_from == INT64_MAX,
         .is_checkpoint_verified = old_crc != RW_NO_EPOCHS_CRC && old_crc == e->epochs_crc,
         .is_checkpoint_refuted = old_crc != RW_NO_EPOCHS_CRC && old_crc != e->epochs_crc,
         .must_confirm_gaps = e->is_served && !has_manifest(e) && !e->has_old_labels &&
