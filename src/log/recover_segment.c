@@ -370,6 +370,9 @@ int rw_log_load_segment(struct rw_log *log, struct rw_segment *s,
         rc = conclude(&p, ret_is_last);
     if (rc < 0)
         return rc;
+    /* The transaction index may have gone with the batches that the file lacks. */
+    if (s->size > p.file_size && !log->read_only && s->found_end > args->start_offset)
+        rw_log_note_unread_producers(log, p.walk.intact.offset);
     s->sealed = !*ret_is_last;
     s->synced = p.is_trusted ? s->size : 0;
     s->reserved = s->file_end = s->size;
