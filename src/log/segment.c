@@ -75,6 +75,9 @@ static int create_staged(const struct rw_log *log, int64_t base, const char *sta
     if (!rc)
         rc = open_log_file(s, stage, RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC);
     if (rc) {
+        if (stage) /* or the next open does */
+            (void)!rw_segment_remove_file(log->env, log->dir, base,
+                                          RW_SUFFIX_BATCHINDEX RW_SUFFIX_SWAP);
         rw_segment_unref(s);
         return rc;
     }
