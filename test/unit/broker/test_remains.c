@@ -104,6 +104,13 @@ static void make_log(struct rw_sim_env *sim)
     rw_buf_deinit(&batches);
 }
 
+/* As an earlier release has written it: nothing restores a header. */
+static void make_old_log(struct rw_sim_env *sim)
+{
+    make_log(sim);
+    rw_sim_disk_lose(sim->disk, FOLDER "/00000000000000000000.batchindex");
+}
+
 static struct rw_remains examine(struct rw_sim_env *sim, const struct rw_quorum_state *state,
                                  bool corrects)
 {
@@ -129,31 +136,47 @@ static void check_wrong_bit(struct rw_sim_env *sim, const struct rw_remains *goo
     rw_remains_deinit(&corrected);
 }
 
-static void each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it(void **state)
+static void check_restored(struct rw_sim_env *sim, const struct rw_remains *good)
 {
-    struct rw_sim_env sim;
-    (void)state;
-    make_log(&sim);
-    struct rw_remains good = examine(&sim, &all_synced, false);
+    struct rw_remains found = examine(sim, &all_synced, false);
+    assert_true(rw_remains_are_whole(&found) && found.batches.n == good->batches.n);
+    assert_memory_equal(found.batches.p, good->batches.p, good->batches.n);
+    rw_remains_deinit(&found);
+}
+
+static void flip_each_bit(struct rw_sim_env *sim, bool has_entries)
+{
+    struct rw_remains good = examine(sim, &all_synced, false);
     const size_t size = good.rows[0].size;
     for (size_t bit = 0; bit < good.batches.n * 8; bit++) {
         const size_t at = bit / 8;
         const uint8_t mask = (uint8_t)(1U << bit % 8);
-        if (at % size >= 12 && at % size < 16) /* the epoch has no checksum */
-            continue;
-        assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, at, mask), RW_OK);
-        check_wrong_bit(&sim, &good, (int64_t)(at / size));
-        assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, at, mask), RW_OK);
+        assert_int_equal(rw_sim_disk_rot(sim->disk, SEGMENT, at, mask), RW_OK);
+        if (has_entries && at % size < RW_BATCH_CRC_FROM)
+            check_restored(sim, &good);
+        else if (at % size < 12 || at % size >= 16) /* only an entry covers the epoch */
+            check_wrong_bit(sim, &good, (int64_t)(at / size));
+        assert_int_equal(rw_sim_disk_rot(sim->disk, SEGMENT, at, mask), RW_OK);
     }
     rw_remains_deinit(&good);
-    rw_sim_env_deinit(&sim);
+    rw_sim_env_deinit(sim);
+}
+
+static void each_wrong_bit_is_restored_or_damage_or_a_torn_end(void **state)
+{
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    flip_each_bit(&sim, true);
+    make_old_log(&sim);
+    flip_each_bit(&sim, false);
 }
 
 static void a_wrong_offset_behind_damage_hides_no_other_batch(void **state)
 {
     struct rw_sim_env sim;
     (void)state;
-    make_log(&sim);
+    make_old_log(&sim);
     struct rw_remains good = examine(&sim, &all_synced, false);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 7, 0x40), RW_OK);
@@ -173,10 +196,11 @@ static void a_wrong_offset_that_ends_at_the_mark_replaces_no_batch(void **state)
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 7, 3), RW_OK);
     struct rw_remains damaged = examine(&sim, &all_synced, false);
-    assert_true(damaged.n == 1 && damaged.rows[0].base == 2);
-    assert_memory_equal(damaged.batches.p, good.batches.p + good.rows[2].at, good.rows[2].size);
-    /* Two wrong offsets can still confirm each other. A contiguous copy overrules them. */
-    memcpy(damaged.batches.p, good.batches.p + good.rows[1].at, good.rows[1].size);
+    assert_true(damaged.n == 2 && damaged.rows[0].base == 1);
+    assert_memory_equal(damaged.batches.p, good.batches.p + good.rows[1].at, damaged.batches.n);
+    /* In old data a wrong offset can pass. A contiguous copy overrules it. */
+    memcpy(damaged.batches.p + damaged.rows[1].at, good.batches.p + good.rows[1].at,
+           good.rows[1].size);
     assert_int_equal(rw_remains_fill(&damaged, &good), RW_OK);
     assert_memory_equal(damaged.batches.p, good.batches.p, good.batches.n);
     rw_remains_deinit(&damaged);
@@ -194,7 +218,7 @@ static void an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offs
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, LAST_OFFSET_DELTA_AT, 1), RW_OK);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[2].at + 7, 0x40), RW_OK);
     struct rw_remains damaged = examine(&sim, &all_synced, false);
-    assert_true(damaged.n == 1 && damaged.rows[0].base == 1);
+    assert_true(damaged.n == 2 && damaged.rows[0].base == 1);
     rw_remains_deinit(&damaged);
     rw_remains_deinit(&good);
     rw_sim_env_deinit(&sim);
@@ -204,7 +228,7 @@ static void a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair(voi
 {
     struct rw_sim_env sim;
     (void)state;
-    make_log(&sim);
+    make_old_log(&sim);
     struct rw_remains good = examine(&sim, &all_synced, false);
     struct rw_remains newer = {.snapshot = {10, 3}};
     struct rw_remains shorter = {.snapshot = {BATCHES - 1, 3}};
@@ -271,7 +295,7 @@ static void a_repair_does_not_keep_a_corrupt_epoch(void **state)
     enum { EPOCH_AT = 15 };
     struct rw_sim_env sim;
     (void)state;
-    make_log(&sim);
+    make_old_log(&sim);
     struct rw_remains good = examine(&sim, &all_synced, false);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, EPOCH_AT, 1), RW_OK);
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 6, 1), RW_OK);
@@ -291,7 +315,7 @@ static void a_repaired_log_still_knows_where_its_epochs_end(void **state)
     const struct rw_quorum_state synced = {.synced = {BATCHES, 1}};
     struct rw_sim_env sim;
     (void)state;
-    make_log(&sim);
+    make_old_log(&sim);
     struct rw_remains behind = examine(&sim, &all_synced, false);
     behind.n--;
     assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, behind.rows[2].at + EPOCH_AT, 1), RW_OK);
@@ -313,7 +337,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(gaps_are_filled_only_from_the_same_history),
         cmocka_unit_test(only_a_whole_log_that_is_as_new_takes_the_place),
-        cmocka_unit_test(each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it),
+        cmocka_unit_test(each_wrong_bit_is_restored_or_damage_or_a_torn_end),
         cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
         cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
         cmocka_unit_test(an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offset),

@@ -283,7 +283,7 @@ static void fill_with_a_gap(struct replica *r, enum gap_maker maker)
         assert_int_equal(rw_log_open(&r->t.env, r->t.dir, &r->t.config, &alone, &r->t.log), RW_OK);
         rw_log_become_replica(r->t.log);
     }
-    assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
+    assert_int_equal(rw_log_store_damage(r->t.log), RW_OK); /* syncs the new manifest's name */
 }
 
 static void a_segment_below_a_gap_is_missed_too(void **state)
