@@ -33,10 +33,12 @@ static bool begin_adoption(struct rw_walk *w, bool only_old)
     return is_due;
 }
 
+/* The closing entry declares the index complete, so the breaks must be durable before it is. */
 static int store_entries(struct rw_log *log, struct rw_segment *s)
 {
     int rc = rw_batch_index_write(log, s);
-    if (!rc && (rc = rw_batch_index_sync(log, s)) != RW_OK)
+    if (!rc && ((rc = rw_batch_index_sync_breaks(log, s)) != RW_OK ||
+                (rc = rw_batch_index_sync(log, s)) != RW_OK))
         rc = rw_log_fail(log, rc, "syncing a batch index", s->base);
     return rc ? rc : rw_log_sync_directory(log);
 }

@@ -205,14 +205,17 @@ static bool is_known_gap(const struct pass *p, struct rw_range gap)
     return !is_irregular(p) && (!is_denied || rw_ranges_contain(&log->manifest.gaps, gap));
 }
 
-/* An old segment counts as adopted once all its entries are in the file. */
+/* An old segment counts as adopted once all its entries are in the file. The closing entry says
+ * so, and must not reach the disk before those of the breaks. */
 static int store_entries(struct pass *p, bool closes)
 {
     struct rw_segment *s = p->s;
     int rc = rw_batch_index_write(p->log, s);
     if (rc)
         return rc == RW_E_FULL ? RW_OK : rc;
-    rc = closes ? rw_batch_index_sync(p->log, s) : rw_batch_index_sync_breaks(p->log, s);
+    rc = rw_batch_index_sync_breaks(p->log, s);
+    if (!rc && closes)
+        rc = rw_batch_index_sync(p->log, s);
     s->batches.is_complete |= !p->walk.lacks_slots;
     return rc;
 }
