@@ -39,6 +39,14 @@ int64_t rw_log_expected_first(struct rw_log *log)
 
 /* ---- lost segments whose entries remain ---- */
 
+/* 1: it has, though that batch may be corrupt. */
+static int has_own_last_batch(const struct rw_segment *s)
+{
+    const int rc = rw_scan_has_other_batch(s->file, s->size, &s->batches.last,
+                                           (struct rw_range){s->base, INT64_MAX});
+    return rc < 0 ? rc : !rc;
+}
+
 /* 1: the segment's closing entry names this base. If another program has changed the segment, it
  * has also deleted the later ones. */
 static int is_named_by(struct rw_log *log, int64_t before, int64_t base)
@@ -49,7 +57,7 @@ static int is_named_by(struct rw_log *log, int64_t before, int64_t base)
         return rc;
     const struct rw_batch_index *x = &s->batches;
     if (x->is_closed && x->closing.offset == base && s->size <= x->closing.at)
-        rc = s->size == x->closing.at ? 1 : rw_segment_matches_index(log, s);
+        rc = s->size == x->closing.at ? has_own_last_batch(s) : rw_segment_matches_index(log, s);
     rw_segment_unref(s);
     return rc;
 }

@@ -244,6 +244,20 @@ int rw_scan_check(struct rw_scan *s, const uint8_t **ret_p)
     return check_batch_crc(s, s->at, &s->batch, ret_p);
 }
 
+int rw_scan_has_other_batch(struct rw_file *file, uint64_t limit, const struct rw_entry *e,
+                            struct rw_range offsets)
+{
+    struct rw_scan plain;
+    const uint8_t *bytes;
+    rw_scan_init(&plain, file, e->at, limit, NULL, RW_BATCH_HEADER_SIZE);
+    rw_scan_expect(&plain, offsets.from, offsets.below, false);
+    int rc = rw_scan_next(&plain);
+    const bool has =
+        rc == 1 && plain.batch.crc != e->crc && (rc = rw_scan_check(&plain, &bytes)) == RW_OK;
+    rw_scan_deinit(&plain);
+    return rw_read_has_failed(rc) ? rc : has;
+}
+
 int rw_scan_is_zero(struct rw_file *file, uint64_t from, uint64_t to, bool *ret_zero)
 {
     uint8_t room[8 << 10];

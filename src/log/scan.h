@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include "base/code.h"
 #include "log/batch_index.h"
+#include "log/ranges.h"
 
 /* Batches above this are taken for damage: Kafka's request limit is 100 MiB. */
 #define RW_SCAN_BATCH_MAX (256u << 20)
@@ -69,6 +70,9 @@ RW_MUST int rw_scan_is_zero(struct rw_file *file, uint64_t from, uint64_t to, bo
 /* Is there an intact message of a format before record batch v2 (magic 0 or 1, Kafka before 0.11)
  * at `at`? */
 RW_MUST int rw_scan_is_old_format(struct rw_file *file, uint64_t at, uint64_t limit, bool *ret_old);
+/* 1: an intact batch within these offsets, but not the entry's, lies in the entry's place. */
+int rw_scan_has_other_batch(struct rw_file *file, uint64_t limit, const struct rw_entry *e,
+                            struct rw_range offsets);
 /* The whole current batch in memory, valid until the next call. */
 RW_MUST int rw_scan_body(struct rw_scan *s, const uint8_t **ret_p);
 /* rw_scan_body() and the CRC. RW_E_CORRUPT when it is wrong. */

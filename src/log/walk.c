@@ -50,20 +50,6 @@ static int32_t epoch_in_checkpoint(const struct rw_walk *w)
     return epoch;
 }
 
-/* 1: an intact batch other than the entry's lies in its place. */
-static int has_other_batch(const struct rw_walk *w, const struct rw_entry *e)
-{
-    struct rw_scan plain;
-    const uint8_t *bytes;
-    rw_scan_init(&plain, w->segment->file, e->at, w->size, NULL, RW_BATCH_HEADER_SIZE);
-    rw_scan_expect(&plain, rw_min(w->kept.offset, e->offset), w->below, false);
-    int rc = rw_scan_next(&plain);
-    const bool has =
-        rc == 1 && plain.batch.crc != e->crc && (rc = rw_scan_check(&plain, &bytes)) == RW_OK;
-    rw_scan_deinit(&plain);
-    return rw_read_has_failed(rc) ? rc : has;
-}
-
 static int examine(struct rw_walk *w, struct rw_batch_evidence *e)
 {
     struct rw_scan *scan = &w->scan;
@@ -83,8 +69,11 @@ static int examine(struct rw_walk *w, struct rw_batch_evidence *e)
                               scan->batch.leader_epoch == epoch_in_checkpoint(w);
         e->ends_below_mark = scan->offset <= w->mark;
     }
+    const struct rw_entry *entry = &scan->entries.next;
     rc = e->has_entry && !e->is_intact && w->mode != RW_WALK_ADOPT
-             ? has_other_batch(w, &scan->entries.next)
+             ? rw_scan_has_other_batch(
+                   scan->file, w->size, entry,
+                   (struct rw_range){rw_min(w->kept.offset, entry->offset), w->below})
              : 0;
     e->is_other_batch = rc == 1;
     return rc < 0 ? rc : RW_OK;
