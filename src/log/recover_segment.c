@@ -220,6 +220,17 @@ static int store_entries(struct pass *p, bool closes)
     return rc;
 }
 
+/* Until the closing entry is written again, only the manifest can tell a final gap from a loss. */
+static int cut_later_entries(struct pass *p)
+{
+    struct rw_log *log = p->log;
+    const struct rw_range gap = {p->s->found_end, p->s->next_base};
+    const bool is_new = p->s->is_whole && rw_ranges_add(&log->manifest.gaps, gap);
+    log->manifest_file.is_dirty |= is_new;
+    const int rc = is_new ? rw_log_sync_directory(log) : RW_OK;
+    return rc ? rc : rw_batch_index_cut(log, p->s, p->s->size);
+}
+
 static int end_sealed(struct pass *p)
 {
     struct rw_segment *s = p->s;
@@ -229,8 +240,7 @@ static int end_sealed(struct pass *p)
     s->keep_tail = p->file_size > s->size;
     if (w->mode != RW_WALK_RECOVER)
         return RW_OK;
-    int rc = rw_entry_end_at(&s->batches.last) > s->size ? rw_batch_index_cut(p->log, s, s->size)
-                                                         : RW_OK;
+    int rc = rw_entry_end_at(&s->batches.last) > s->size ? cut_later_entries(p) : RW_OK;
     /* Nothing is missing, so this is the rest of a write that failed. */
     if (!rc && s->keep_tail && s->is_whole && !p->is_trusted && !w->is_lost) {
         s->keep_tail = false;
