@@ -159,6 +159,18 @@ static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct re
     return 1;
 }
 
+/* Its header is corrupt, but its entry has its size and offsets. */
+static int skip_batch(struct rw_log *log, struct rw_scan *scan, struct replay *r, int64_t from)
+{
+    const struct rw_entry e = scan->entries.next;
+    const struct rw_batch b = {.base_offset = e.offset,
+                               .batch_length = e.length,
+                               .last_offset_delta = e.last_offset_delta};
+    rw_scan_skip(scan, &e);
+    rw_log_note_damage(log, (struct rw_range){rw_max(e.offset, from), scan->offset});
+    return scan->offset > from ? account_for_markers(log, &b, r, true) : RW_OK;
+}
+
 static int replay_segment(struct rw_log *log, size_t i, int64_t from, struct replay *r)
 {
     struct rw_segment *s = log->segments[i];
@@ -173,7 +185,10 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, struct rep
     rw_log_scan(log, s, at.at, s->size, end, NULL, 64u << 10, &scan);
     for (;;) {
         rc = rw_scan_next(&scan);
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
+        if ((rc == RW_E_CORRUPT || rc == RW_E_SHORT) && scan.has_entry) {
+            if ((rc = skip_batch(log, &scan, r, from)) == RW_OK)
+                continue;
+        } else if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
             const int64_t lost = rw_max(scan.offset, from);
             rc = rw_scan_resync(&scan);
             rw_log_note_damage(log, (struct rw_range){lost, rc == 1 ? scan.offset : end});

@@ -471,13 +471,18 @@ static bool covers_corruption(struct rw_log *log, const struct rw_cold_name *nam
            name->epoch >= 0 && rw_scrub_epoch_at(log, name->to - 1) == name->epoch;
 }
 
+static void give_up_turn(struct rw_cold_upload *u, const char *why)
+{
+    rw_cold_turn_packed(&u->turn, 0, 0);
+    fail(u, "%s", why);
+}
+
 static void begin_pack(struct rw_tier *t)
 {
     struct rw_cold_upload *u = t->upload;
     struct rw_partition *p = t->partition;
-    if (!rw_tier_has_log(t) || p->part.has_hole) {
-        rw_cold_turn_packed(&u->turn, 0, 0);
-        fail(u, "the log is damaged or cannot be opened");
+    if (!rw_tier_has_log(t)) {
+        give_up_turn(u, "the log cannot be opened");
         return;
     }
     const bool is_tail = !rw_tier_is_upload_due(t);
@@ -490,6 +495,10 @@ static void begin_pack(struct rw_tier *t)
     u->adopted = is_tail ? (struct rw_cold_name){0} : take_ahead(t, u->row.from);
     if (u->adopted.to && covers_corruption(p->log, &u->adopted)) {
         adopt_without_packing(u);
+        return;
+    }
+    if (p->part.has_hole) { /* only now, because the objects in the bucket may be its repair */
+        give_up_turn(u, "the log is damaged");
         return;
     }
     u->args = args_of(u, is_tail);
@@ -510,8 +519,7 @@ static void turn_came(struct rw_shard *s, struct rw_msg *m)
         rw_tier_open_log(u->tier, begin_pack);
         return;
     }
-    rw_cold_turn_packed(&u->turn, 0, 0);
-    fail(u, "canceled");
+    give_up_turn(u, "canceled");
 }
 
 void rw_tier_upload(struct rw_tier *t)
