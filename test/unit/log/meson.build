@@ -6,7 +6,7 @@ log_test = declare_dependency(link_with: log_test_lib,
 foreach name : ['log', 'producers', 'txn', 'epochs', 'recover', 'dir', 'inventory', 'retain', 'pressure', 'shortfall', 'zeros_ahead', 'append', 'truncate_batch', 'scan',
                 'power', 'rot', 'replica', 'summary', 'index', 'index_repair', 'resume', 'tail', 'direct', 'tiered', 'write_again',
                 'manifest', 'mark', 'verdict', 'evidence', 'create', 'corruption_extent', 'truncated_end', 'resync', 'compacted_repair',
-                'read_errors', 'epoch_checkpoint', 'batch_index', 'adoption', 'cut_file', 'journal']
+                'read_errors', 'epoch_checkpoint', 'batch_index', 'rewritten_entries', 'adoption', 'cut_file', 'journal']
   test('log/' + name, executable('test_log_' + name, 'test_' + name + '.c',
     dependencies: log_test), timeout: 120)
 endforeach

@@ -1,6 +1,8 @@
 /* Logs that an earlier release or another program has written, with no regard for entries. */
 #include "indexed_log.h"
 
+#include "base/crc32c.h"
+#include "log/epochs.h"
 #include "log/manifest.h"
 
 /* Returns it as it was. An earlier release writes zeros in place of indexed_from. */
@@ -69,6 +71,62 @@ static void old_breaks_above_the_mark_are_kept(void **state)
     assert_whole(&r);
     assert_adopted_silently(&r);
     log_test_deinit(&r.t);
+}
+
+static void a_corrupt_batch_of_old_data_costs_no_other(void **state)
+{
+    (void)state;
+    const size_t fields[] = {
+        LENGTH_AT - 2, LENGTH_AT + 3, CRC_AT - 1, CRC_AT, LAST_OFFSET_DELTA_AT + 3, PRODUCER_ID_AT};
+    struct replica r;
+    struct rw_log_range range;
+    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields) * 2 * BATCHES; i++) {
+        const int corrupt = (int)(i / 2 % BATCHES);
+        const bool clean = i % 2;
+        fill_as_earlier_release(&r, RECORDS);
+        flip(&r, corrupt, fields[i / 2 / BATCHES], 2);
+        open_alone(&r, clean, end_of(&r));
+        assert_int_equal(rw_log_end(r.t.log), end_of(&r));
+        for (int batch = 0; batch < BATCHES; batch++) {
+            const int rc = rw_log_read(r.t.log, batch * r.stride, INT64_MAX, 1, true, &range);
+            assert_int_equal(rc, batch == corrupt ? RW_E_CORRUPT : RW_OK);
+            if (rc == RW_OK)
+                rw_log_range_release(&range);
+        }
+        log_test_deinit(&r.t);
+    }
+}
+
+/* This release no longer writes that field. */
+static void store_checksum_of_checkpoint(struct replica *r)
+{
+    enum { EPOCHS_CRC_AT = 32 };
+    struct rw_buf text = {0}, slots = {0};
+    assert_int_equal(rw_file_load(&r->t.env, "/t-0/" RW_EPOCHS_NAME, &text), RW_OK);
+    assert_int_equal(rw_file_load(&r->t.env, "/t-0/" RW_MANIFEST_NAME, &slots), RW_OK);
+    for (uint8_t *slot = slots.p; slot < slots.p + slots.n; slot += RW_MANIFEST_SLOT_BYTES) {
+        rw_store_be64(slot + EPOCHS_CRC_AT, rw_crc32c(0, text.p, text.n));
+        rw_store_be32(slot, rw_crc32c(0, slot + 4, RW_MANIFEST_SLOT_BYTES - 4));
+    }
+    assert_int_equal(rw_file_replace(&r->t.env, "/t-0/" RW_MANIFEST_NAME, slots.p, slots.n, true),
+                     RW_OK);
+    rw_buf_deinit(&text);
+    rw_buf_deinit(&slots);
+}
+
+static void a_checkpoint_that_the_old_manifest_verifies_corrects_an_epoch(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (int i = 0; i < 2 * BATCHES; i++) {
+        fill_as_earlier_release(&r, RECORDS);
+        store_checksum_of_checkpoint(&r);
+        flip(&r, i / 2, EPOCH_AT + 3, 4);
+        open_replica(&r, i % 2, end_of(&r));
+        assert_whole(&r);
+        assert_adopted_silently(&r);
+        log_test_deinit(&r.t);
+    }
 }
 
 static void a_power_cut_in_an_adoption_costs_nothing(void **state)
@@ -172,6 +230,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(old_data_is_adopted_by_the_first_read_or_by_the_scrubber),
         cmocka_unit_test(old_breaks_above_the_mark_are_kept),
+        cmocka_unit_test(a_corrupt_batch_of_old_data_costs_no_other),
+        cmocka_unit_test(a_checkpoint_that_the_old_manifest_verifies_corrects_an_epoch),
         cmocka_unit_test(a_power_cut_in_an_adoption_costs_nothing),
         cmocka_unit_test(entries_are_dropped_after_an_earlier_release_has_written_the_manifest),
         cmocka_unit_test(a_segment_that_another_program_has_truncated_and_continued_is_adopted),

@@ -96,14 +96,13 @@ static void a_read_error_costs_no_batch_near_a_corrupt_one(void **state)
         fail_each_read_in_each_log(fields[i], 0);
 }
 
-/* The first is never a corrupt epoch. Above the synced mark only a later batch confirms such a
- * batch, and the attempt that failed may already have truncated the log there. */
 static void a_read_error_costs_no_batch_near_two_corrupt_ones(void **state)
 {
     (void)state;
     fail_each_read_in_each_log(RECORD_AT, OFFSET_AT);
     fail_each_read_in_each_log(RECORD_AT, EPOCH_AT);
     fail_each_read_in_each_log(LENGTH_AT, RECORD_AT);
+    fail_each_read_in_each_log(EPOCH_AT, RECORD_AT);
 }
 
 int main(void)

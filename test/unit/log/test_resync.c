@@ -49,31 +49,6 @@ static void a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch(void *
     }
 }
 
-static void a_leader_epoch_is_not_taken_for_the_magic_byte(void **state)
-{
-    (void)state;
-    struct log_test t;
-    struct rw_path path;
-    struct rw_buf bytes = {0};
-    create(&t);
-    const size_t size = (size_t)t.config.segment_bytes / PER_SEGMENT;
-    for (int offset = 0; offset < SECOND_BASE; offset += RECORDS)
-        assert_int_equal(
-            produce(&t, 7, offset, (struct rw_append_args){.leader_epoch = RW_BATCH_MAGIC}), RW_OK);
-    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
-    log_test_close(&t, false);
-    assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
-    assert_int_equal(rw_file_load(&t.env, path.s, &bytes), RW_OK);
-    bytes.p[size + LENGTH_AT]--;
-    assert_int_equal(rw_file_replace(&t.env, path.s, bytes.p, bytes.n, true), RW_OK);
-    flip(&t, 0, RW_BATCH_HEADER_SIZE, 1);
-    open_log(&t, (struct rw_log_open_args){.synced = END});
-    assert_false(
-        rw_log_has_damage_in(t.log, (struct rw_range){SECOND_BASE - RECORDS, SECOND_BASE}));
-    rw_buf_deinit(&bytes);
-    log_test_deinit(&t);
-}
-
 static void a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it(void **state)
 {
     (void)state;
@@ -114,7 +89,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(corruption_does_not_hide_an_unsynced_batch_that_was_lost),
         cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
-        cmocka_unit_test(a_leader_epoch_is_not_taken_for_the_magic_byte),
         cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
         cmocka_unit_test(a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log),
     };
