@@ -78,25 +78,29 @@ static void unsynced_offsets_after_corruption_are_left_to_the_journal(void **sta
 static void so_are_those_after_a_lost_segment_that_was_synced_last(void **state)
 {
     (void)state;
-    struct log_test t;
-    struct rw_path path;
-    log_test_init_sim(&t, 1, false);
-    t.config.flush_messages = 1;
-    open_log(&t, 0);
-    for (int base = 0; base < 4 * RECORDS; base += RECORDS) {
-        assert_int_equal(rw_log_roll(t.log), RW_OK);
-        log_test_append(&t, RECORDS, 1000, 20);
-        if (base < SYNCED)
-            assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    for (int has_entries = 0; has_entries < 2; has_entries++) {
+        struct log_test t;
+        struct rw_path path;
+        log_test_init_sim(&t, 1, false);
+        t.config.flush_messages = 1;
+        open_log(&t, 0);
+        for (int base = 0; base < 4 * RECORDS; base += RECORDS) {
+            assert_int_equal(rw_log_roll(t.log), RW_OK);
+            log_test_append(&t, RECORDS, 1000, 20);
+            if (base < SYNCED)
+                assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        }
+        log_test_close(&t, false);
+        for (int base = RECORDS; base <= SYNCED; base += RECORDS) {
+            assert_int_equal(rw_path_of(&path, t.dir, base, RW_SUFFIX_LOG, NULL), RW_OK);
+            rw_sim_disk_lose(t.disk, path.s);
+        }
+        if (!has_entries)
+            log_test_remove_batch_indexes(&t);
+        open_log(&t, SYNCED);
+        assert_int_equal(rw_log_end(t.log), SYNCED);
+        log_test_deinit(&t);
     }
-    log_test_close(&t, false);
-    for (int base = RECORDS; base <= SYNCED; base += RECORDS) {
-        assert_int_equal(rw_path_of(&path, t.dir, base, RW_SUFFIX_LOG, NULL), RW_OK);
-        rw_sim_disk_lose(t.disk, path.s);
-    }
-    open_log(&t, SYNCED);
-    assert_int_equal(rw_log_end(t.log), SYNCED);
-    log_test_deinit(&t);
 }
 
 static void a_synced_segment_after_corruption_is_kept(void **state)

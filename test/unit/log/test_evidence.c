@@ -555,7 +555,7 @@ static void an_empty_checkpoint_casts_no_doubt_on_deleted_batches(void **state)
 
 /* The process dies at each step of a flush that cannot write the epoch checkpoint. The next one
  * syncs the batch, and then the power fails. */
-static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
+static void an_epoch_survives_a_kill_on_a_full_disk_and_a_power_cut(void **state)
 {
     (void)state;
     struct log_test t;
@@ -578,6 +578,28 @@ static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
         open_log(&t, (struct rw_log_open_args){.recovery_point = END - RECORDS, .synced = end});
         assert_int_equal(rw_log_end(t.log), end);
         assert_int_equal(rw_log_latest_epoch(t.log), end == END);
+        log_test_deinit(&t);
+    }
+}
+
+static void a_manifest_that_was_never_synced_is_not_relied_on(void **state)
+{
+    (void)state;
+    struct log_test t;
+    bool was_cut = true;
+    for (uint64_t i = 0; was_cut; i++) {
+        fill(&t, END);
+        open_log(&t, all_synced);
+        rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){.cut_at = 1 + i / 16});
+        was_cut = rw_log_demand_copy(t.log) != RW_OK;
+        (void)rw_log_close(t.log, false);
+        rw_sim_disk_revive(t.disk);
+        rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){0});
+        open_log(&t, all_synced);
+        const bool was_stored = rw_log_must_be_copied(t.log);
+        log_test_power_cut(&t, i);
+        open_log(&t, all_synced);
+        assert_int_equal(rw_log_must_be_copied(t.log), was_stored);
         log_test_deinit(&t);
     }
 }
@@ -725,6 +747,7 @@ int main(void)
         cmocka_unit_test(a_single_broker_reports_a_lost_last_segment_despite_a_corrupt_offset),
         cmocka_unit_test(the_epoch_of_a_deleted_batch_is_not_believed),
         cmocka_unit_test(an_empty_checkpoint_casts_no_doubt_on_deleted_batches),
+        cmocka_unit_test(an_epoch_survives_a_kill_on_a_full_disk_and_a_power_cut),
         cmocka_unit_test(a_manifest_that_was_never_synced_is_not_relied_on),
         cmocka_unit_test(the_epoch_of_a_lost_end_is_known_even_if_it_was_never_synced),
         cmocka_unit_test(a_corrupt_offset_does_not_hide_a_lost_segment),

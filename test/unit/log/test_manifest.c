@@ -182,17 +182,20 @@ static void lose(struct log_test *t, const char *name)
 static void a_missing_segment_is_no_torn_end(void **state)
 {
     (void)state;
-    for (unsigned way = 0; way < 8 * (SEGMENTS - 1); way++) {
+    for (unsigned way = 0; way < 16 * (SEGMENTS - 1); way++) {
         const bool is_compacted = way & 1U, is_replica = way & 2U, loses_manifest = way & 4U;
         struct log_test t;
         struct rw_ranges damage;
-        char name[32];
+        char name[40];
         const int64_t end = write_segments(&t, is_compacted, is_replica);
-        const int64_t lost = t.log->segments[way / 8]->base;
+        const int64_t lost = t.log->segments[way / 16]->base;
         assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
         log_test_close(&t, false);
         (void)snprintf(name, sizeof(name), "%020lld.log", (long long)lost);
         lose(&t, name);
+        (void)snprintf(name, sizeof(name), "%020lld.batchindex", (long long)lost);
+        if (way & 8U)
+            lose(&t, name);
         if (loses_manifest)
             lose(&t, ".rollway-manifest");
         open_after_crash(&t, is_replica);

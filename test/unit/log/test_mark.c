@@ -469,6 +469,29 @@ static void retention_keeps_a_gap_to_the_journal_whose_age_is_unknown(void **sta
     log_test_deinit(&l.t);
 }
 
+/* Without its batch index, the lost segment counts as the end of the one before it. */
+static void retention_keeps_the_segment_before_a_lost_one(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1);
+    open_log(&l, (struct rw_log_open_args){.is_replica = true});
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(rw_log_roll(l.t.log), RW_OK);
+        log_test_append(&l.t, RECORDS, 5000, 20);
+    }
+    log_test_close(&l.t, false);
+    assert_int_equal(rw_file_remove_in(&l.t.env, l.t.dir, "00000000000000000012.log"), RW_OK);
+    assert_int_equal(rw_file_remove_in(&l.t.env, l.t.dir, "00000000000000000012.batchindex"),
+                     RW_OK);
+    l.t.config.retention_ms = 1000;
+    open_log(&l, (struct rw_log_open_args){.is_replica = true, .synced = END + 2 * RECORDS});
+    rw_log_check_times(l.t.log, 5000);
+    assert_int_equal(rw_log_retain(l.t.log, 5000, END + 2 * RECORDS, NULL), RW_OK);
+    assert_int_equal(rw_log_start(l.t.log), 0);
+    log_test_deinit(&l.t);
+}
+
 static void an_emptied_log_remembers_its_last_epoch(void **state)
 {
     (void)state;
@@ -525,6 +548,7 @@ int main(void)
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
         cmocka_unit_test(a_replica_with_an_unreadable_end_can_take_later_batches_from_the_journal),
         cmocka_unit_test(retention_keeps_a_gap_to_the_journal_whose_age_is_unknown),
+        cmocka_unit_test(retention_keeps_the_segment_before_a_lost_one),
         cmocka_unit_test(an_emptied_log_remembers_its_last_epoch),
         cmocka_unit_test(no_gap_to_the_journal_begins_inside_a_batch),
     };

@@ -145,21 +145,24 @@ static void producers_are_not_read_from_a_damaged_batch_in_silence(void **state)
 static void a_damaged_timestamp_makes_no_segment_old(void **state)
 {
     (void)state;
-    struct replica r;
-    struct rw_path index;
-    int deleted = 0;
-    fill(&r, RECORDS);
-    log_test_close(&r.t, true);
-    assert_int_equal(rw_path_of(&index, r.t.dir, 0, RW_SUFFIX_TIMEINDEX, NULL), RW_OK);
-    rw_sim_disk_lose(r.t.disk, index.s);
-    for (int batch = 0; batch < PER_SEGMENT; batch++)
-        flip(&r, batch, MAX_TIMESTAMP_AT + 6, 1);
-    r.t.config.retention_ms = 100;
-    open_replica(&r, true, end_of(&r));
-    rw_log_check_times(r.t.log, 1000);
-    assert_int_equal(rw_log_retain(r.t.log, 1000, end_of(&r), &deleted), RW_OK);
-    assert_int_equal(deleted, 0);
-    log_test_deinit(&r.t);
+    for (int corrupt = 1; corrupt <= PER_SEGMENT; corrupt++) {
+        struct replica r;
+        struct rw_path index;
+        int deleted = 0;
+
+        fill(&r, RECORDS);
+        log_test_close(&r.t, true);
+        assert_int_equal(rw_path_of(&index, r.t.dir, 0, RW_SUFFIX_TIMEINDEX, NULL), RW_OK);
+        rw_sim_disk_lose(r.t.disk, index.s);
+        for (int batch = 0; batch < corrupt; batch++)
+            flip(&r, batch, MAX_TIMESTAMP_AT + 6, 1);
+        r.t.config.retention_ms = 100;
+        open_replica(&r, true, end_of(&r));
+        rw_log_check_times(r.t.log, 2000);
+        assert_int_equal(rw_log_retain(r.t.log, 2000, end_of(&r), &deleted), RW_OK);
+        assert_int_equal(deleted, 0);
+        log_test_deinit(&r.t);
+    }
 }
 
 static void damage_that_an_open_passes_over_is_a_hole(void **state)
@@ -471,21 +474,27 @@ static void a_truncation_leaves_no_stray_bytes(void **state)
 static void a_gap_that_was_cut_off_excuses_no_later_loss(void **state)
 {
     (void)state;
-    struct replica r;
-    struct rw_path path;
-    fill(&r, 4);
-    assert_int_equal(rw_log_truncate(r.t.log, 24), RW_OK); /* nothing lies from 22 to 24 */
-    assert_int_equal(rw_log_truncate(r.t.log, 22), RW_OK);
-    for (int64_t offset = 22; offset <= 24; offset += RECORDS) {
-        assert_int_equal(rw_log_roll(r.t.log), RW_OK);
-        copy_batch(&r, offset, 9);
+    for (int has_entries = 0; has_entries < 2; has_entries++) {
+        struct replica r;
+        struct rw_path path;
+        fill(&r, 4);
+        assert_int_equal(rw_log_truncate(r.t.log, 24), RW_OK); /* nothing lies from 22 to 24 */
+        log_test_close(&r.t, true);
+        open_replica(&r, true, 24); /* records that gap in the manifest */
+        assert_int_equal(rw_log_truncate(r.t.log, 22), RW_OK);
+        for (int64_t offset = 22; offset <= 24; offset += RECORDS) {
+            assert_int_equal(rw_log_roll(r.t.log), RW_OK);
+            copy_batch(&r, offset, 9);
+        }
+        log_test_close(&r.t, true);
+        assert_int_equal(rw_path_of(&path, r.t.dir, 22, RW_SUFFIX_LOG, NULL), RW_OK);
+        rw_sim_disk_lose(r.t.disk, path.s);
+        if (!has_entries)
+            log_test_remove_batch_indexes(&r.t);
+        open_replica(&r, true, 26);
+        assert_true(rw_log_is_damaged(r.t.log));
+        log_test_deinit(&r.t);
     }
-    log_test_close(&r.t, true);
-    assert_int_equal(rw_path_of(&path, r.t.dir, 22, RW_SUFFIX_LOG, NULL), RW_OK);
-    rw_sim_disk_lose(r.t.disk, path.s);
-    open_replica(&r, true, 26);
-    assert_true(rw_log_is_damaged(r.t.log));
-    log_test_deinit(&r.t);
 }
 
 static void an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do(void **state)
