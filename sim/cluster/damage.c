@@ -109,21 +109,36 @@ static struct rw_path sibling_of(const char *path, const char *suffix)
     return sibling;
 }
 
-int64_t rw_sim_find_entry(struct rw_sim_disk *disk, const char *segment, uint64_t at)
+static struct rw_slice written_back_entries(struct rw_sim_disk *disk, const char *segment)
 {
     const struct rw_path path = sibling_of(segment, RW_SUFFIX_BATCHINDEX);
     struct rw_vfs *vfs = rw_sim_disk_vfs(disk);
-    struct rw_entry e;
     uint64_t size = 0;
     if (vfs->ops->path_size(vfs, path.s, &size))
-        return -1;
-    const uint8_t *entries = rw_sim_disk_written(disk, path.s).p;
-    for (uint64_t slot = 0; slot + RW_ENTRY_BYTES <= size; slot += RW_ENTRY_BYTES)
-        if (rw_entry_decode(entries + slot, &e) && e.length > 0 && e.at == at) {
-            rw_sim_disk_write_back(disk, path.s);
+        return (struct rw_slice){0};
+    rw_sim_disk_write_back(disk, path.s);
+    return rw_slice(rw_sim_disk_written(disk, path.s).p, size);
+}
+
+int64_t rw_sim_find_entry(struct rw_sim_disk *disk, const char *segment, uint64_t at)
+{
+    const struct rw_slice entries = written_back_entries(disk, segment);
+    struct rw_entry e;
+    for (size_t slot = 0; slot + RW_ENTRY_BYTES <= entries.n; slot += RW_ENTRY_BYTES)
+        if (rw_entry_decode(entries.p + slot, &e) && e.length > 0 && e.at == at)
             return (int64_t)slot;
-        }
     return -1;
+}
+
+int64_t rw_sim_last_synced_entry(struct rw_sim_disk *disk, const char *segment)
+{
+    const struct rw_slice entries = written_back_entries(disk, segment);
+    struct rw_entry e;
+    int64_t end = 0;
+    for (size_t slot = 0; slot + RW_ENTRY_BYTES <= entries.n; slot += RW_ENTRY_BYTES)
+        if (rw_entry_decode(entries.p + slot, &e) && e.is_synced)
+            end = rw_entry_end_offset(&e);
+    return end;
 }
 
 /* Whether a bit has flipped in [from, to) of the file. */

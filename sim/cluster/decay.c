@@ -119,7 +119,8 @@ static bool may_be_lost(const struct rw_sim_history *h, const struct rw_batch *b
            !(b->attributes & (unsigned)RW_ATTR_TRANSACTIONAL);
 }
 
-static int64_t synced_mark(const struct rw_sim_node *n, const struct rw_sim_history *h)
+static int64_t synced_mark(const struct rw_sim_node *n, const struct rw_sim_history *h,
+                           const char *segment)
 {
     const struct rw_env env = {.vfs = rw_sim_disk_vfs(n->volume.disk)};
     struct rw_inventory inventory = {.env = &env, .dir = "/data"};
@@ -131,7 +132,7 @@ static int64_t synced_mark(const struct rw_sim_node *n, const struct rw_sim_hist
             rw_max(facts.recovery_point, rw_journal_entries_cover(&inventory.journal, h->topic_id,
                                                                   h->index, facts.high_watermark));
     rw_inventory_deinit(&inventory);
-    return rw_min(mark, h->end);
+    return rw_min(rw_max(mark, rw_sim_last_synced_entry(n->volume.disk, segment)), h->end);
 }
 
 static int has_earlier_segment(void *arg, const char *name)
@@ -154,7 +155,7 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
          !vfs->ops->list(vfs, dir.s, has_earlier_segment, name.s)))
         return false;
     const struct rw_slice file = rw_sim_disk_written(n->volume.disk, path);
-    const int64_t mark = synced_mark(n, h);
+    const int64_t mark = synced_mark(n, h, path);
     struct rw_range hit = {INT64_MAX, 0};
     struct rw_batch b;
     size_t at = 0;

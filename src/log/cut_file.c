@@ -109,6 +109,8 @@ static int sweep_cuts(struct rw_log *log, const char *into)
 {
     struct rw_vfs *vfs = log->env->vfs;
     int rc = vfs->ops->list(vfs, log->dir, sweep_name, &(struct sweep){log, into});
+    if (!rc && into)
+        rc = vfs->ops->sync_dir(vfs, into);
     if (!rc)
         rc = vfs->ops->sync_dir(vfs, log->dir);
     atomic_store(&log->cuts, rc ? RW_CUTS_KEPT : RW_CUTS_NONE);

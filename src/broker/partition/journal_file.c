@@ -189,6 +189,18 @@ void rw_journal_files_remove(const struct rw_env *env, const char *dir)
 
 /* ---- recovery ---- */
 
+static void report_invalid_entries(const struct rw_journal_entries *j)
+{
+    size_t later = 0;
+    for (size_t i = 0; i < j->n; i++)
+        later += j->at[i].follows_invalid;
+    if (later > 0)
+        rw_diag(j->env->diag, RW_WARN, "flush",
+                "the journal has an invalid entry, which is an interrupted write or corruption; "
+                "the entries after it are replayed",
+                rw_kv_str("dir", j->dir), rw_kv_uint("entries", later));
+}
+
 static int note_owners(struct rw_journal_recovery *r)
 {
     struct rw_journal_entries *owners = &r->owners;
@@ -220,6 +232,7 @@ int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int hold
         rw_journal_recovery_free(r);
         return rc;
     }
+    report_invalid_entries(&r->entries);
     *ret_recovery = r;
     return RW_OK;
 }

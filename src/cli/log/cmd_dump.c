@@ -200,49 +200,65 @@ static int dump_segment(struct dump *d, struct rw_file *f, uint64_t size)
 
 /* ---- indexes and snapshots ---- */
 
-static void entry(struct dump *d, const char *a, int64_t av, const char *b, int64_t bv)
+struct field {
+    const char *name;
+    int64_t value;
+};
+
+static void print_fields(struct dump *d, const struct field *fields, size_t n)
 {
-    if (!d->json) {
-        rw_buf_printf(d->out, "%s %" PRId64 " %s %" PRId64 "\n", a, av, b, bv);
-        return;
+    struct rw_json j;
+    if (d->json)
+        j = rw_json_begin_object(d->out, 0);
+    for (size_t i = 0; i < n; i++) {
+        if (d->json)
+            rw_json_int(&j, fields[i].name, fields[i].value);
+        else
+            rw_buf_printf(d->out, "%s%s %" PRId64, i ? " " : "", fields[i].name, fields[i].value);
     }
-    struct rw_json j = rw_json_begin_object(d->out, 0);
-    rw_json_int(&j, a, av);
-    rw_json_int(&j, b, bv);
-    rw_json_finish(&j);
+    if (d->json)
+        rw_json_end(&j);
+    rw_buf_add_u8(d->out, '\n');
 }
 
 static void offset_entry(struct dump *d, const uint8_t *p, int64_t base)
 {
     struct rw_offset_entry e = rw_offset_entry_decode(p);
-    entry(d, "offset", base + e.relative, "position", e.position);
+    print_fields(d, (struct field[]){{"offset", base + e.relative}, {"position", e.position}}, 2);
 }
 
 static void time_entry(struct dump *d, const uint8_t *p, int64_t base)
 {
     struct rw_time_entry e = rw_time_entry_decode(p);
-    entry(d, "timestamp", e.timestamp, "offset", base + e.relative);
+    print_fields(d, (struct field[]){{"timestamp", e.timestamp}, {"offset", base + e.relative}}, 2);
 }
 
 /* An aborted transaction: int16 version, then these four (Kafka's TransactionIndex). */
 static void txn_entry(struct dump *d, const uint8_t *p, int64_t base)
 {
-    static const char *const names[] = {"producer_id", "first_offset", "last_offset",
-                                        "last_stable_offset"};
-    struct rw_json j;
+    const struct field fields[] = {{"producer_id", (int64_t)rw_load_be64(p + 2)},
+                                   {"first_offset", (int64_t)rw_load_be64(p + 10)},
+                                   {"last_offset", (int64_t)rw_load_be64(p + 18)},
+                                   {"last_stable_offset", (int64_t)rw_load_be64(p + 26)}};
     (void)base;
-    if (d->json)
-        j = rw_json_begin_object(d->out, 0);
-    for (size_t i = 0; i < RW_COUNT(names); i++) {
-        int64_t v = (int64_t)rw_load_be64(p + 2 + 8 * i);
-        if (d->json)
-            rw_json_int(&j, names[i], v);
-        else
-            rw_buf_printf(d->out, "%s%s %" PRId64, i ? " " : "", names[i], v);
+    print_fields(d, fields, RW_COUNT(fields));
+}
+
+static void batch_entry(struct dump *d, const uint8_t *p, int64_t base)
+{
+    struct rw_entry e;
+    (void)base;
+    if (!rw_entry_decode(p, &e)) {
+        print_fields(d, &(struct field){"invalid", 1}, 1);
+        return;
     }
-    if (d->json)
-        rw_json_end(&j);
-    rw_buf_add_u8(d->out, '\n');
+    const struct field closing[] = {{"next_segment", e.offset}, {"position", e.at}};
+    const struct field fields[] = {
+        {"offset", e.offset},   {"last_offset", rw_entry_end_offset(&e) - 1},
+        {"position", e.at},     {"size", (int64_t)rw_entry_size(&e)},
+        {"epoch", e.epoch},     {"crc", e.crc},
+        {"synced", e.is_synced}};
+    print_fields(d, e.length ? fields : closing, e.length ? RW_COUNT(fields) : RW_COUNT(closing));
 }
 
 static const struct index_kind {
@@ -253,6 +269,7 @@ static const struct index_kind {
     {RW_SUFFIX_INDEX, RW_OFFSET_ENTRY_SIZE, offset_entry},
     {RW_SUFFIX_TIMEINDEX, RW_TIME_ENTRY_SIZE, time_entry},
     {RW_SUFFIX_TXNINDEX, 34, txn_entry},
+    {RW_SUFFIX_BATCHINDEX, RW_ENTRY_BYTES, batch_entry},
 };
 
 /* Apache Kafka makes an index file as large as it may become, and cuts it off when it is done with
@@ -467,11 +484,12 @@ static int foreign(struct dump *d)
                        "%s is not one of a log's files", d->path);
 }
 
-/* Files that are to be deleted, or that a compaction has not put in their place yet, are like the
- * others. */
+/* Files that are to be deleted, that recovery has cut, or that a compaction has not put in their
+ * place yet, are like the others. */
 static bool is_kind(const char *suffix, const char *kind)
 {
-    static const char *const states[] = {"", RW_SUFFIX_DELETED, RW_SUFFIX_CLEANED, RW_SUFFIX_SWAP};
+    static const char *const states[] = {"", RW_SUFFIX_DELETED, RW_SUFFIX_CLEANED, RW_SUFFIX_SWAP,
+                                         RW_SUFFIX_CUT};
     const size_t n = strlen(kind);
     bool is = false;
     for (size_t i = 0; strncmp(suffix, kind, n) == 0 && i < RW_COUNT(states); i++)
