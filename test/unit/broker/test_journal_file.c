@@ -147,7 +147,7 @@ static void a_log_that_went_on_without_the_journal_is_left_alone(void **state)
     world_deinit(&w);
 }
 
-static void the_journal_corrects_an_epoch_that_flipped_to_the_previous_one(void **state)
+static void an_unsynced_epoch_that_flipped_to_the_previous_one_is_restored(void **state)
 {
     enum { EPOCH_LOW_BYTE = 15 };
     struct world w;
@@ -162,7 +162,7 @@ static void the_journal_corrects_an_epoch_that_flipped_to_the_previous_one(void 
                      RW_OK);
     open_logs(&w);
     assert_int_equal(rw_log_end(w.logs[0]), 2);
-    assert_int_equal(rw_log_latest_epoch(w.logs[0]), 0);
+    assert_int_equal(rw_log_latest_epoch(w.logs[0]), 1);
     restore_logs(&w);
     assert_int_equal(rw_log_end(w.logs[0]), 2);
     assert_int_equal(rw_log_latest_epoch(w.logs[0]), 1);
@@ -190,6 +190,7 @@ static void batches_behind_damage_at_the_end_of_a_segment_come_back(void **state
     assert_int_equal(rw_log_open(&w.sim.env, "/data/t-0", &config, &args, &w.logs[0]), RW_OK);
     assert_int_equal(rw_journal_recovery_load(&w.sim.env, "/data", 1, &r), RW_OK);
     assert_int_equal(rw_journal_recovery_fill(r, &w.logs[0], 0), RW_OK);
+    assert_int_equal(rw_journal_recovery_restore(r, w.logs[0], 0), RW_OK);
     assert_true(next_base > 2);
     for (int64_t offset = 0; offset <= next_base; offset++) {
         const int rc = rw_log_read(w.logs[0], offset, INT64_MAX, 1, true, &range);
@@ -293,7 +294,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_cut_at_any_step_loses_nothing_acknowledged),
         cmocka_unit_test(a_log_that_went_on_without_the_journal_is_left_alone),
-        cmocka_unit_test(the_journal_corrects_an_epoch_that_flipped_to_the_previous_one),
+        cmocka_unit_test(an_unsynced_epoch_that_flipped_to_the_previous_one_is_restored),
         cmocka_unit_test(batches_behind_damage_at_the_end_of_a_segment_come_back),
         cmocka_unit_test(a_recycled_file_has_no_entries_but_those_that_were_collected_stay),
         cmocka_unit_test(files_stay_until_every_claim_is_released),
