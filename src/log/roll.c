@@ -201,8 +201,7 @@ static int sync_oldest_files(struct rw_log *log)
     return rc;
 }
 
-/* `spare` becomes the new segment; NULL: one is created. */
-static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
+static int try_roll(struct rw_log *log, int64_t base, struct rw_segment *spare)
 {
     RW_ASSERT(base >= atomic_load(&log->end));
     struct rw_segment *old = rw_log_active(log), *fresh = spare;
@@ -264,6 +263,17 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
         rw_diag(log->env->diag, RW_WARN, "log", "no producer snapshot at roll",
                 rw_kv_str("dir", log->dir), rw_kv_int("offset", base), rw_kv_code("error", rc));
     return RW_OK;
+}
+
+/* `spare` becomes the new segment; NULL: one is created. After a failure the old segment may grow,
+ * so no later closing entry must name that base. */
+static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
+{
+    const int rc = try_roll(log, base, spare);
+    rw_log_lock(log);
+    rw_log_active(log)->next_base = 0;
+    rw_log_unlock(log);
+    return rc;
 }
 
 int rw_log_roll_at(struct rw_log *log, int64_t base)

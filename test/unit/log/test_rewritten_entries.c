@@ -1,4 +1,4 @@
-/* A batch index stays true when its segment is truncated, repaired or compacted. */
+/* A batch index stays true when its segment is rolled, truncated, repaired or compacted. */
 #include "indexed_log.h"
 
 #include "log/compact/compact.h"
@@ -23,6 +23,30 @@ static void a_power_cut_in_a_truncation_leaves_no_outdated_entry(void **state)
         assert_indexes_match(&r);
         log_test_deinit(&r.t);
     }
+}
+
+/* The new segment's batch index is created first, and stays. */
+static void a_roll_that_has_failed_leaves_no_closing_entry(void **state)
+{
+    (void)state;
+    struct replica r = {.stride = RECORDS};
+    int failures = 0;
+    for (uint64_t i = 0; i < 40; i++) {
+        log_test_open_sim(&r.t, 1);
+        copy_batch(&r, 0, epoch_of(0));
+        if (i % 2)
+            assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+        rw_sim_disk_arm(r.t.disk, &(struct rw_sim_faults){.full_at = 1 + i / 4});
+        failures += rw_log_roll(r.t.log) == RW_E_FULL;
+        rw_sim_disk_arm(r.t.disk, &(struct rw_sim_faults){0});
+        copy_batch(&r, RECORDS, epoch_of(1));
+        const bool clean = i / 2 % 2;
+        log_test_close(&r.t, clean);
+        assert_int_equal(log_test_open(&r.t, clean, 0), RW_OK);
+        assert_int_equal(read_batches(&r), 2);
+        log_test_deinit(&r.t);
+    }
+    assert_true(failures > 0);
 }
 
 static void a_lost_segment_is_patched_only_with_the_batches_of_its_entries(void **state)
@@ -159,6 +183,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_cut_in_a_truncation_leaves_no_outdated_entry),
+        cmocka_unit_test(a_roll_that_has_failed_leaves_no_closing_entry),
         cmocka_unit_test(a_lost_segment_is_patched_only_with_the_batches_of_its_entries),
         cmocka_unit_test(a_power_cut_in_a_splice_leaves_a_matching_index),
         cmocka_unit_test(a_power_cut_in_a_compaction_leaves_a_matching_index),
