@@ -340,5 +340,6 @@ int rw_batch_index_cut(struct rw_log *log, struct rw_segment *s, uint64_t at)
     x->last = c.before;
     x->is_closed = x->is_ahead = false;
     rw_log_unlock(log);
-    return may_write ? end_turn(log, x, shorten_file(x->file, kept)) : RW_OK;
+    /* The file already has the waiting entries of breaks, and the next flush only syncs them. */
+    return may_write ? end_turn(log, x, shorten_file(x->file, c.slots_before)) : RW_OK;
 }

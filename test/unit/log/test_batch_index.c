@@ -244,6 +244,25 @@ static void an_acknowledged_break_survives_every_power_cut(void **state)
     }
 }
 
+static void a_failed_append_keeps_the_entry_of_an_earlier_break(void **state)
+{
+    (void)state;
+    struct replica r = {.stride = GAPS};
+    for (uint64_t seed = 0; seed < 64; seed++) {
+        log_test_init_sim(&r.t, seed, false);
+        open_replica(&r, false, 0);
+        for (int batch = 0; batch < 2; batch++)
+            copy_batch(&r, batch * r.stride, epoch_of(batch));
+        rw_sim_disk_arm(r.t.disk, &(struct rw_sim_faults){.full_at = 1});
+        assert_int_equal(append_durably(&r, r.stride + RECORDS, epoch_of(1)), RW_E_FULL);
+        assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+        log_test_power_cut(&r.t, seed);
+        open_replica(&r, false, 0);
+        assert_int_equal(read_batches(&r), 2);
+        log_test_deinit(&r.t);
+    }
+}
+
 static uint64_t syncs_of_append(struct replica *r, int64_t gap, int32_t epoch)
 {
     struct rw_sim_disk_stats before, after;
@@ -280,6 +299,7 @@ int main(void)
         cmocka_unit_test(a_zeroed_sector_after_a_kill_costs_only_its_batch),
         cmocka_unit_test(recovery_ignores_the_current_flush_policy),
         cmocka_unit_test(an_acknowledged_break_survives_every_power_cut),
+        cmocka_unit_test(a_failed_append_keeps_the_entry_of_an_earlier_break),
         cmocka_unit_test(only_a_break_costs_a_second_sync),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
