@@ -105,13 +105,15 @@ static int drop_cached_pages(struct rw_file *f, uint64_t from, uint64_t size, bo
     return RW_OK;
 }
 
+/* An empty file is synced too: a truncation may have emptied it just before the process died. */
 static int drop_cached_entries(struct pass *p)
 {
     struct rw_file *f = p->s->batches.file;
     uint64_t size = 0, at = 0;
     bool is_cached = false;
     int rc = f ? f->ops->size(f, &size) : RW_OK;
-    if (rc || size == 0 || (rc = drop_cached_pages(f, 0, size, &is_cached)) != RW_OK)
+    if (rc || !f || (size == 0 && p->file_size == 0) ||
+        (rc = drop_cached_pages(f, 0, size, &is_cached)) != RW_OK)
         return rc;
     p->s->batches.has_unsynced_break |= is_cached;
     if (is_cached)

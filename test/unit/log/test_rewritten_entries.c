@@ -25,6 +25,28 @@ static void a_power_cut_in_a_truncation_leaves_no_outdated_entry(void **state)
     }
 }
 
+/* Without their entries, recovery cuts the breaks. The entries must not come back later. */
+static void nor_does_a_kill_in_a_truncation_before_a_power_cut(void **state)
+{
+    (void)state;
+    struct replica r;
+    bool was_cut = true;
+    for (uint64_t i = 0; was_cut; i++) {
+        fill(&r, GAPS);
+        rw_sim_disk_arm(r.t.disk, &(struct rw_sim_faults){.cut_at = 1 + i / 16});
+        was_cut = rw_log_truncate(r.t.log, (PER_SEGMENT - 1) * r.stride + RECORDS) != RW_OK;
+        (void)rw_log_close(r.t.log, false);
+        rw_sim_disk_revive(r.t.disk);
+        rw_sim_disk_arm(r.t.disk, &(struct rw_sim_faults){0});
+        open_alone(&r, false, 0);
+        log_test_power_cut(&r.t, i);
+        open_alone(&r, false, 0);
+        assert_in_range(read_batches(&r), PER_SEGMENT, BATCHES);
+        assert_scrub_finds_nothing(&r);
+        log_test_deinit(&r.t);
+    }
+}
+
 /* The new segment's batch index is created first, and stays. */
 static void a_roll_that_has_failed_leaves_no_closing_entry(void **state)
 {
@@ -183,6 +205,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_cut_in_a_truncation_leaves_no_outdated_entry),
+        cmocka_unit_test(nor_does_a_kill_in_a_truncation_before_a_power_cut),
         cmocka_unit_test(a_roll_that_has_failed_leaves_no_closing_entry),
         cmocka_unit_test(a_lost_segment_is_patched_only_with_the_batches_of_its_entries),
         cmocka_unit_test(a_power_cut_in_a_splice_leaves_a_matching_index),
