@@ -92,6 +92,7 @@ static void expect_no_acks_since(const struct rw_sim_node *n, int64_t since_us)
 
 static void sleep_until_replaced(struct rw_sim_node *n)
 {
+    rw_rig_forget_answers_on_their_way(n);
     pause_for(n, REPLACED_US + RW_SIM_SECOND);
     expect_replacement(n, REPLACED_US);
 }

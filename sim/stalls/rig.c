@@ -5,6 +5,7 @@
 #include "broker/controller/controller.h"
 #include "broker/health/troubles.h"
 #include "broker/metadata/view.h"
+#include "broker/partition/partitions.h"
 #include "sim/clients/work.h"
 
 #define LOOK_US     (10 * RW_SIM_MS)
@@ -18,6 +19,7 @@ static struct rig {
         int broker, partition;
         enum rw_rig_acks acks;
         int64_t acked_us;
+        int64_t decided_below; /* rw_rig_forget_answers_on_their_way() */
     } writers[WRITERS];
     bool are_writers_stopped;
     int n_refused, n_overwritten;
@@ -88,7 +90,8 @@ static bool believes_to_lead(const struct writer *w)
 static void note_ack(struct writer *w, int64_t offset)
 {
     RW_SIM_CHECK(offset >= 0 && offset < OFFSETS_MAX, "the script writes too many records");
-    w->acked_us = rw_sim_now_us();
+    if (offset >= w->decided_below)
+        w->acked_us = rw_sim_now_us();
     rig.n_overwritten += rig.is_acked[w->partition][offset];
     rig.is_acked[w->partition][offset] = true;
 }
@@ -128,6 +131,17 @@ int64_t rw_rig_acked_us(int broker, int home, enum rw_rig_acks acks)
 {
     return rig.writers[((broker - 1) * RW_RIG_BROKERS + home - 1) * RW_RIG_ACKS + (int)acks]
         .acked_us;
+}
+
+void rw_rig_forget_answers_on_their_way(const struct rw_sim_node *n)
+{
+    for (struct writer *w = rig.writers; w < rig.writers + WRITERS; w++)
+        for (int i = 0; w->broker == n->id && i < n->n_shards; i++) {
+            const struct rw_partition *p =
+                rw_partition_find(n->shards[i], rig.topic_id, w->partition);
+            if (p)
+                w->decided_below = p->part.acknowledged;
+        }
 }
 
 /* ---- waiting ---- */

@@ -371,6 +371,7 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
         rc = tidy_listing(r, args);
     if (!rc)
         rc = raise_mark(r, args);
+    log->opened_mark = args->synced;
     r->mark =
         rw_max(rw_max(args->recovery_point, args->synced), rw_ranges_end(&log->manifest.damage));
     if (!rc)

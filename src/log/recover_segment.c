@@ -262,10 +262,8 @@ static int end_last(struct pass *p)
     s->size = end.at;
     s->found_end = end.offset;
     s->next_base = 0;
-    if (p->log->read_only) {
-        atomic_store(&p->log->corrupt_end, w->kept.offset > end.offset ? w->kept.offset : 0);
+    if (p->log->read_only)
         return RW_OK;
-    }
     s->keep_tail = w->is_lost && !p->log->is_replica;
     if (end.at < w->kept.at || (w->is_lost && !s->keep_tail))
         rw_diag(p->log->env->diag, RW_WARN, "log", "truncating the corrupt end of a segment",

@@ -12,6 +12,7 @@
 
 #include "base/mem.h"
 #include "base/order.h"
+#include "log/missing.h"
 #include "log/descriptors.h"
 #include "log/inventory.h"
 #include "log/reader_index.h"
@@ -412,7 +413,18 @@ static int read_mark(struct rw_log *log, int64_t *mark)
 {
     struct rw_segment *s = rw_log_active(log);
     const int rc = rw_batch_index_load(log, s);
-    return rc ? rc : rw_batch_index_raise_mark(log, s, mark);
+    if (rc)
+        return rc;
+    return s->batches.file ? rw_batch_index_raise_mark(log, s, mark)
+                           : rw_log_read_old_sync_point(log, mark);
+}
+
+int64_t rw_log_marked_end(struct rw_log *log)
+{
+    int64_t mark = log->last_end;
+    if (log->opened_mark <= mark)
+        return log->opened_mark;
+    return read_mark(log, &mark) ? log->opened_mark : rw_min(mark, log->opened_mark);
 }
 
 /* 1: the records from the end up to `synced` are lost. A writer lowers the marks before it

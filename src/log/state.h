@@ -139,6 +139,7 @@ struct rw_log {
     int64_t last_end; /* offset behind it; where the segment begins while there is none */
     /* Read-only. If it is above last_end, the batches up to it were synced and are corrupt. */
     _Atomic int64_t corrupt_end;
+    int64_t opened_mark; /* what the entries called synced, before the batches were read */
     atomic_uint rewinds;
 };
 

@@ -47,7 +47,6 @@ void rw_log_summarize(struct rw_log *log, struct rw_log_summary *ret_summary)
     s.latest_epoch = rw_epochs_latest(&log->epochs);
     s.bytes = log->bytes;
     rw_log_unlock(log);
-    s.emptied_epoch = rw_log_emptied_epoch(log);
     /* Segments are the writer's to add and to remove. */
     s.oldest_bytes = log->segments[0]->size;
     s.oldest_end = rw_log_segment_end(log, 0);

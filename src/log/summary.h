@@ -26,8 +26,7 @@ struct rw_log_summary {
     uint64_t oldest_bytes; /* size of the oldest segment ... */
     int64_t oldest_ms;     /* ... and its newest timestamp; INT64_MAX: nothing to delete */
     struct rw_log_traces traces;
-    int64_t oldest_end;    /* where the oldest segment ends; not stored, and 0 then */
-    int64_t emptied_epoch; /* rw_log_emptied_epoch(); likewise */
+    int64_t oldest_end; /* where the oldest segment ends; not stored, and 0 then */
 };
 
 /* A log without a record, which may have no files at all. */

@@ -18,7 +18,6 @@ struct check {
     struct rw_records records;
     int64_t next; /* behind the last batch */
     int64_t end;  /* where the segment ends */
-    bool is_last;
     uint64_t size;
     uint64_t trimmed; /* corruption before this position does not count */
 };
@@ -97,10 +96,10 @@ static int check_batch(struct check *c, struct rw_scan *scan)
 /* Corrupt batches at the end of a segment do not count toward its size. */
 static bool has_corrupt_tail(const struct check *c)
 {
-    if (c->is_last && c->next < atomic_load(&c->log->corrupt_end))
-        return true;
-    return c->next < c->end && c->log->is_standalone &&
-           rw_log_has_damage_in(c->log, (struct rw_range){c->end - 1, c->end});
+    return c->next < c->end &&
+           (c->end == atomic_load(&c->log->corrupt_end) ||
+            (c->log->is_standalone &&
+             rw_log_has_damage_in(c->log, (struct rw_range){c->end - 1, c->end})));
 }
 
 static int check_log(struct check *c)
@@ -233,7 +232,6 @@ int rw_log_verify(struct rw_log *log, struct rw_log_verify *v)
         if (!s)
             break;
         c.next = s->base;
-        c.is_last = last;
         rc = find_trimmed(&c);
         rw_log_lock(log);
         struct rw_index_view offsets = rw_index_view(&s->offsets), times = rw_index_view(&s->times);

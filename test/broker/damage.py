@@ -104,13 +104,27 @@ def _():
     same(1, b.log().count("the manifest is missing or corrupt"), "warnings")
 
 
-@scenario("without a manifest, the offsets between a compacted log's segments are named as unknown")
-def _():
+def lose_a_compacted_segment_and_the_manifest():
     b = with_records("log.cleaner.enable=false", cleanup_policy="compact")
     b.stop()
     for path in glob.glob(b.segments("t")[1].replace(".log", ".*")):
         os.remove(path)
     os.remove(f"{b.data}/t-0/.rollway-manifest")
+    return b
+
+
+@scenario("without a manifest, the closing entry shows that a compacted log has lost a segment")
+def _():
+    b = lose_a_compacted_segment_and_the_manifest()
+    b.start()
+    b.says("cause=log_damaged.*offsets 5-9")
+
+
+@scenario("without batch indexes either, the offsets between the segments are named as unknown")
+def _():
+    b = lose_a_compacted_segment_and_the_manifest()
+    for path in glob.glob(f"{b.data}/t-0/*.batchindex"):
+        os.remove(path)
     b.start()
     same(without(*range(5, 10)), values(b.read("t")))
     warnings = [line for line in b.log().splitlines() if "were compacted or lost" in line]
@@ -203,7 +217,7 @@ def _():
     with open(b.segments("t")[1], "r+b") as f:
         f.write(b"\0\0\0\0\1")
     b.start()
-    b.says("repaired the header of a batch")
+    b.says("restored the corrupt header of a batch")
     same(WRITTEN, values(b.read("t")))
     is_healthy(b)
 
@@ -220,7 +234,7 @@ def _():
                 at += len(data) // 2
                 os.pwrite(f.fileno(), bytes([data[at] ^ bit]), at)
             b.start()
-            b.says("repaired the header of a batch")
+            b.says("restored the corrupt header of a batch")
             same(WRITTEN, values(b.read("t")))
             is_healthy(b)
 

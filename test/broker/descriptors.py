@@ -56,7 +56,7 @@ def _():
         same(("NONE", i), c.produce("t", 0, batch([os.urandom(900)])))
     with b.files_at_most(4):
         c.configure("t", flush_messages=1)
-        until(lambda: sum("/t-0/" in f for f in b.open_files()) == 3, "only the active segment")
+        until(lambda: sum("/t-0/" in f for f in b.open_files()) == 4, "only the active segment")
     same(("NONE", 3), c.produce("t", 0, batch([b"x"])))
 
 

@@ -170,10 +170,8 @@ def _():
     log = b.first_segment("t")
     os.truncate(log, os.path.getsize(log) // 3 * 2)
     b.start()
-    b.says("records are missing that were on the disk.*from=2 to=3")
     same([("NONE", 3)], to_each(b, "t", [0]), "no offset is given twice")
-    b.restart()
-    same(1, b.log().count("records are missing"))
+    b.says("cause=log_damaged.*offsets 2-2")
 
 
 @scenario("records that vanish while their log is at rest: it goes offline, nothing is made in its"

@@ -248,7 +248,7 @@ def _():
     old.create("t")
     old.write("t", ["first"])
     old.stop()
-    for path in glob.glob(old.data + "/t-0/0*"):
+    for path in glob.glob(old.data + "/t-0/0*") + glob.glob(old.data + "/t-0/.rollway-*"):
         os.remove(path)
     with open(f"{old.data}/t-0/{far:020}.log", "wb") as f:
         f.write(far.to_bytes(8, "big") + batch([b"far"])[8:])

@@ -211,15 +211,15 @@ def _():
     same([("NONE", 5)], b.offsets("t", (0, EARLIEST)))
 
 
-@scenario("all records of a log are cut off before its file is closed: it begins behind them, and "
-          "nobody waits for them")
+@scenario("all records of a log are cut off before its file is closed: they are reported, and their "
+          "offsets are not used again")
 def _():
     b = start()
     cut(five_records(b))
     b.restart()
-    b.says("records are missing.* from=0 to=5")
-    same([("NONE", 5)] * 2, b.offsets("t", (0, EARLIEST)) + b.offsets("t", (0, LATEST)))
-    same("OFFSET_OUT_OF_RANGE", b.fetch_batches("t", 0, 4)[0])
+    b.says("cause=log_damaged.*offsets 0-4")
+    same([("NONE", 5)], b.offsets("t", (0, LATEST)))
+    same("CORRUPT_MESSAGE", b.fetch_batches("t", 0, 4)[0])
     same(("NONE", 5), b.produce("t", 0, batch()))
 
 

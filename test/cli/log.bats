@@ -148,7 +148,7 @@ assert d[3] == {'type': 'zeros', 'position': $size, 'size': 50000}"
     dd if=/dev/zero of="a/$FIRST.log" bs=512 seek=$((second / 512 + 2)) count=1 conv=notrunc status=none
     cp -r a known
     # Nothing says any more that the records were durable: a writer would take the damage for a torn end.
-    rm a/.rollway-clean a/recovery-point-offset-checkpoint
+    rm a/.rollway-clean a/recovery-point-offset-checkpoint a/*.batchindex
     cp "a/$FIRST.log" before
     run "$RW_BIN" log reindex a
     echo "$output"
@@ -384,7 +384,7 @@ PY
     seq 10 | "$RW_BIN" produce t
     rw_broker_stop TERM
     # As Kafka's compaction leaves it: an empty segment far behind the last record.
-    rm -f broker/data/t-0/.rollway-{contiguous,manifest}
+    rm -f broker/data/t-0/{.rollway-contiguous,.rollway-manifest,*.batchindex}
     : >"broker/data/t-0/00000000000000000100.log"
     sed -i 's/^t 0 10$/t 0 100/' broker/data/*checkpoint
     rw_broker_start broker

@@ -239,9 +239,9 @@ def _():
     other = c[1]  # the first that a starting voter asks for the leader
     step("a snapshot replaces a log whose epochs nothing confirms")
     other.stop()
-    for name in ("leader-epoch-checkpoint", ".rollway-manifest"):
-        os.remove(f"{other.data}/__cluster_metadata-0/{name}")
     first = other.segments("__cluster_metadata")[0]
+    os.remove(first.replace(".log", ".batchindex"))
+    os.remove(f"{other.data}/__cluster_metadata-0/leader-epoch-checkpoint")
     other.start()
     other.says("ended=metadata_damaged")
     until(lambda: not os.path.exists(first), "the old batches stay")

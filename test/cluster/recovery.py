@@ -76,7 +76,6 @@ def change_an_epoch(node, topic):
 
 
 def change_an_epoch_and_remove_its_file(node, topic):
-    """Without that file, nothing says which epoch is the right one."""
     change_an_epoch(node, topic)
     os.remove(f"{node.data}/{topic}-0/leader-epoch-checkpoint")
 
@@ -158,7 +157,7 @@ def _():
         damage(c[3], damage.__name__)
     step("node 3 starts first")
     start(c, c[3])
-    for topic in ("cut_the_end", "change_the_topic_id", "change_an_epoch_and_remove_its_file"):
+    for topic in ("cut_the_end", "change_the_topic_id"):
         until(lambda: c.partitions(topic)[0].leader < 0, f"the short log of {topic} leads")
     is_reported(c, c[3], "log_short")
     start(c, c[1], c[2])
@@ -166,7 +165,7 @@ def _():
         is_whole_everywhere(c, damage.__name__, written[damage])
 
 
-@scenario("a leader that finds unconfirmed epochs in its idle log stops serving it")
+@scenario("a leader restores a corrupt epoch in its idle log before a follower copies it")
 def _():
     c = Cluster(rollway_log_idle_ms=200, rollway_scrub_bytes_per_second=0)
     c.create("t", [(1, 2, 3)], rollway_search="off")
@@ -178,7 +177,7 @@ def _():
     change_an_epoch_and_remove_its_file(c[1], "t")
     start(c, c[3])
     is_whole_everywhere(c, "t", written)
-    assert "cause=log_short" in c[1].log(), "node 1 went on serving"
+    c[1].says("restored the corrupt header of a batch")
     same(bytes(4), log_bytes(c[3], "t")[12:16], "the leader epoch of the first batch")
 
 
@@ -277,10 +276,11 @@ def _():
         ends.append(ends[-1] + 12 + int.from_bytes(data[ends[-1] + 8:ends[-1] + 12], "big"))
     write_journal(c[3], "t", data[ends[2]:ends[3]])
     os.truncate(c[3].first_segment("t"), ends[1])
+    os.truncate(c[3].first_segment("t").replace(".log", ".batchindex"), 32)
     for name in "replication-offset-checkpoint", "recovery-point-offset-checkpoint":
         write_file(f"{c[3].data}/{name}", "0\n0\n")
     start(c, c[1], c[3])
-    c[3].says("records in the journal do not continue their log")
+    c[3].says("records in the journal do not fit into their log")
     stays(lambda: c.partitions("t")[0].leader == -1, "a short log leads", 5)
     c[3].kill()
     start(c, c[3])
@@ -289,7 +289,7 @@ def _():
     is_whole_everywhere(c, "t", ["early", "synced", "journaled"])
 
 
-@scenario("a replica waits for the others if it truncates a corrupt batch that no checkpoint knows")
+@scenario("a replica restores corrupt headers that no checkpoint knows, and leads with all records")
 def _():
     c = Cluster()
     flipped = {"offset": 7, "length": 10, "epoch": 14}
@@ -311,9 +311,9 @@ def _():
         for path in glob.glob(f"{c[3].data}/{pattern}"):
             os.remove(path)
     start(c, c[1], c[3])
-    stays(lambda: all(c.partitions(t)[0].leader == -1 for t in flipped), "a short log leads", 5)
     for topic in flipped:
-        c[3].says(f"the replica may lack committed records.*{topic}-0 offset=1")
+        c[3].says(f"restored the corrupt header of a batch.*{topic}-0 offset=1")
+        until(lambda: c.partitions(topic)[0].leader == 3, "node 3 does not lead")
     start(c, c[2])
     is_whole_everywhere(c, "offset", ["early", "corrupt", "intact"])
     for topic in "length", "epoch":
@@ -543,14 +543,13 @@ def _():
     c = Cluster(rollway_recovery_wait_ms=3600000)
     write_segments(c, "t")
     stop_in_turn(c)
-    change_an_epoch_and_remove_its_file(c[3], "t")  # this makes it unfit
-    remove_a_segment(c[3], "t")  # so no follower gets in sync
+    remove_a_segment(c[3], "t")  # it is unfit, and no follower gets in sync
     for node in (c[1], c[2]):
         remove_the_folder(node, "t")
     with Relay(c.controller.listens["CONTROLLER"], delay) as relay:
         c[3].keys["controller.quorum.voters"] = f"{c.controller.id}@127.0.0.1:{relay.port}"
         start(c, c[1], c[3])
-        c[3].says("nothing confirms the leader epochs")
+        c[3].says("a segment is missing")
         until(lambda: not c[3].view().topics["t"][0].isr, "node 3 stays in sync")
         stays(lambda: c[3].view().topics["t"][0].leader < 0, "node 2 is not waited for", 3)
         start(c, c[2])

@@ -58,6 +58,6 @@ SHOWN = {
     "rollway collect": ("together/rules.py", "a file that is deleted while no collector runs"),
     "the logging library": ("unit/logger/test_engine.c", "the_oldest_is_dropped"),
     "the audit log": WAITING,
-    "A leader has lost a batch that no running replica can supply, and its producer retries it.":
+    "A batch is corrupt on every replica, and its producer retries it.":
         ("unit/log/test_evidence.c", "only_a_possible_retry_of_a_skipped_batch_waits"),
 }

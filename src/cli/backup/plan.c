@@ -163,7 +163,7 @@ int rw_backup_plan_make(struct rw_log_home *home, const char *dir, struct rw_bac
             p->start = p->beside.start;
         p->damaged += v.bad_batches;
         const struct rw_log_found found = {.end = p->end, .has_bad_batches = p->damaged > 0};
-        p->is_short = rw_log_is_short(home, &p->beside, &found);
+        p->is_short = rw_log_is_short(home, &p->beside, log, &found);
         rc = count_damaged_snapshots(p);
     }
     p->log = log;

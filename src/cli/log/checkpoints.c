@@ -14,6 +14,7 @@
 #include "cli/log/common.h"
 #include "lib/lib.h"
 #include "log/checkpoint.h"
+#include "log/missing.h"
 #include "os/os.h"
 
 bool rw_log_is_data_dir(const char *dir)
@@ -64,13 +65,15 @@ int rw_log_beside_read(struct rw_log_home *home, const char *dir, struct rw_log_
     return RW_OK;
 }
 
-bool rw_log_is_short(struct rw_log_home *home, const struct rw_log_beside *before,
+bool rw_log_is_short(struct rw_log_home *home, struct rw_log_beside *before, struct rw_log *log,
                      const struct rw_log_found *found)
 {
     struct rw_log_beside now;
+    const int64_t listed = before->recovery, marked = rw_log_marked_end(log);
+    before->facts.closed_end = rw_max(before->facts.closed_end, marked);
+    before->recovery = rw_max(listed, marked);
     return rw_log_judge(&before->facts, found).kind == RW_LOG_IS_SHORT &&
-           rw_log_beside_read(home, before->real.s, &now) == RW_OK &&
-           now.recovery >= before->recovery;
+           rw_log_beside_read(home, before->real.s, &now) == RW_OK && now.recovery >= listed;
 }
 
 /* To a broker, the lines of a partition without an id may be those of a deleted namesake. */

@@ -23,8 +23,9 @@ RW_MUST int rw_log_beside_read(struct rw_log_home *home, const char *dir,
 /* Only `real`, `parent` and `name`, for which no file is read. */
 RW_MUST int rw_log_beside_find(const char *dir, struct rw_log_beside *ret);
 /* Whether a log has lost records which were synced. `before` was read before it was opened; a
- * writer lowers the checkpoints before it cuts, so they are looked at again. */
-bool rw_log_is_short(struct rw_log_home *home, const struct rw_log_beside *before,
+ * writer lowers the checkpoints before it cuts, so they are looked at again. Raises `before` to the
+ * mark in the log's batch index. */
+bool rw_log_is_short(struct rw_log_home *home, struct rw_log_beside *before, struct rw_log *log,
                      const struct rw_log_found *found);
 bool rw_log_is_data_dir(const char *dir);
 /* Names what is wrong with the files beside the segments of one log. Returns an exit code. */

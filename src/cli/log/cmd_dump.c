@@ -200,12 +200,12 @@ static int dump_segment(struct dump *d, struct rw_file *f, uint64_t size)
 
 /* ---- indexes and snapshots ---- */
 
-struct field {
+struct number {
     const char *name;
     int64_t value;
 };
 
-static void print_fields(struct dump *d, const struct field *fields, size_t n)
+static void print_fields(struct dump *d, const struct number *fields, size_t n)
 {
     struct rw_json j;
     if (d->json)
@@ -224,22 +224,23 @@ static void print_fields(struct dump *d, const struct field *fields, size_t n)
 static void offset_entry(struct dump *d, const uint8_t *p, int64_t base)
 {
     struct rw_offset_entry e = rw_offset_entry_decode(p);
-    print_fields(d, (struct field[]){{"offset", base + e.relative}, {"position", e.position}}, 2);
+    print_fields(d, (struct number[]){{"offset", base + e.relative}, {"position", e.position}}, 2);
 }
 
 static void time_entry(struct dump *d, const uint8_t *p, int64_t base)
 {
     struct rw_time_entry e = rw_time_entry_decode(p);
-    print_fields(d, (struct field[]){{"timestamp", e.timestamp}, {"offset", base + e.relative}}, 2);
+    print_fields(d, (struct number[]){{"timestamp", e.timestamp}, {"offset", base + e.relative}},
+                 2);
 }
 
 /* An aborted transaction: int16 version, then these four (Kafka's TransactionIndex). */
 static void txn_entry(struct dump *d, const uint8_t *p, int64_t base)
 {
-    const struct field fields[] = {{"producer_id", (int64_t)rw_load_be64(p + 2)},
-                                   {"first_offset", (int64_t)rw_load_be64(p + 10)},
-                                   {"last_offset", (int64_t)rw_load_be64(p + 18)},
-                                   {"last_stable_offset", (int64_t)rw_load_be64(p + 26)}};
+    const struct number fields[] = {{"producer_id", (int64_t)rw_load_be64(p + 2)},
+                                    {"first_offset", (int64_t)rw_load_be64(p + 10)},
+                                    {"last_offset", (int64_t)rw_load_be64(p + 18)},
+                                    {"last_stable_offset", (int64_t)rw_load_be64(p + 26)}};
     (void)base;
     print_fields(d, fields, RW_COUNT(fields));
 }
@@ -249,11 +250,11 @@ static void batch_entry(struct dump *d, const uint8_t *p, int64_t base)
     struct rw_entry e;
     (void)base;
     if (!rw_entry_decode(p, &e)) {
-        print_fields(d, &(struct field){"invalid", 1}, 1);
+        print_fields(d, &(struct number){"invalid", 1}, 1);
         return;
     }
-    const struct field closing[] = {{"next_segment", e.offset}, {"position", e.at}};
-    const struct field fields[] = {
+    const struct number closing[] = {{"next_segment", e.offset}, {"position", e.at}};
+    const struct number fields[] = {
         {"offset", e.offset},   {"last_offset", rw_entry_end_offset(&e) - 1},
         {"position", e.at},     {"size", (int64_t)rw_entry_size(&e)},
         {"epoch", e.epoch},     {"crc", e.crc},

@@ -181,7 +181,7 @@ static int verify_log(struct rw_cli *cli, const char *dir, const char *only,
                           "damage, or an append that does not go on\n",
                           dir, tail);
     }
-    const bool is_short = !rc && rw_log_is_short(home, &beside, &found);
+    const bool is_short = !rc && home && rw_log_is_short(home, &beside, log, &found);
     int exit_code = is_short ? rw_log_report_short(cli, dir, end, beside.recovery) : RW_EXIT_OK;
     if (!rc && home && start > beside.start)
         exit_code = (int)rw_max(

@@ -505,9 +505,6 @@ static void an_emptied_log_remembers_its_last_epoch(void **state)
     log_test_close(&l.t, true);
     open_log(&l, (struct rw_log_open_args){.is_replica = true, .start_offset = END});
     assert_int_equal(rw_log_emptied_epoch(l.t.log), epoch);
-    struct rw_log_summary summary;
-    rw_log_summarize(l.t.log, &summary);
-    assert_int_equal(summary.emptied_epoch, epoch);
     log_test_append(&l.t, RECORDS, 1000, 20);
     assert_int_equal(rw_log_emptied_epoch(l.t.log), -1);
     log_test_deinit(&l.t);
