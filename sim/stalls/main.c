@@ -92,9 +92,9 @@ static void expect_no_acks_since(const struct rw_sim_node *n, int64_t since_us)
 
 static void sleep_until_replaced(struct rw_sim_node *n)
 {
-    rw_rig_forget_answers_on_their_way(n);
     pause_for(n, REPLACED_US + RW_SIM_SECOND);
     expect_replacement(n, REPLACED_US);
+    rw_rig_excuse_kept_records(n);
 }
 
 static void leader_wakes(struct rw_sim_node *n)

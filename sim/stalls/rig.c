@@ -19,7 +19,7 @@ static struct rig {
         int broker, partition;
         enum rw_rig_acks acks;
         int64_t acked_us;
-        int64_t decided_below; /* rw_rig_forget_answers_on_their_way() */
+        int64_t kept_below; /* rw_rig_excuse_kept_records() */
     } writers[WRITERS];
     bool are_writers_stopped;
     int n_refused, n_overwritten;
@@ -90,7 +90,7 @@ static bool believes_to_lead(const struct writer *w)
 static void note_ack(struct writer *w, int64_t offset)
 {
     RW_SIM_CHECK(offset >= 0 && offset < OFFSETS_MAX, "the script writes too many records");
-    if (offset >= w->decided_below)
+    if (offset >= w->kept_below)
         w->acked_us = rw_sim_now_us();
     rig.n_overwritten += rig.is_acked[w->partition][offset];
     rig.is_acked[w->partition][offset] = true;
@@ -133,15 +133,22 @@ int64_t rw_rig_acked_us(int broker, int home, enum rw_rig_acks acks)
         .acked_us;
 }
 
-void rw_rig_forget_answers_on_their_way(const struct rw_sim_node *n)
+static void excuse_what_the_successor_has(struct writer *w, const struct rw_sim_node *other)
+{
+    for (int i = 0; i < other->n_shards; i++) {
+        const struct rw_partition *p =
+            rw_partition_find(other->shards[i], rig.topic_id, w->partition);
+        if (p && p->part.role == RW_PART_LEADER)
+            w->kept_below = p->part.epoch_start;
+    }
+}
+
+void rw_rig_excuse_kept_records(const struct rw_sim_node *n)
 {
     for (struct writer *w = rig.writers; w < rig.writers + WRITERS; w++)
-        for (int i = 0; w->broker == n->id && i < n->n_shards; i++) {
-            const struct rw_partition *p =
-                rw_partition_find(n->shards[i], rig.topic_id, w->partition);
-            if (p)
-                w->decided_below = p->part.acknowledged;
-        }
+        for (int id = 1; id <= RW_RIG_BROKERS; id++)
+            if (w->broker == n->id && id != n->id)
+                excuse_what_the_successor_has(w, rw_sim_node(id));
 }
 
 /* ---- waiting ---- */

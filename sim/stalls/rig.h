@@ -16,8 +16,9 @@ struct rw_uuid rw_rig_replace_topic(void);
 struct rw_sim_node *rw_rig_active_controller(void);
 /* When this broker last acknowledged a record of the partition that broker `home` led at first. */
 int64_t rw_rig_acked_us(int broker, int home, enum rw_rig_acks acks);
-/* Acknowledgements that the broker has already decided on will not count there. */
-void rw_rig_forget_answers_on_their_way(const struct rw_sim_node *n);
+/* A replaced leader may still acknowledge the records that its successor has. These do not count.
+ */
+void rw_rig_excuse_kept_records(const struct rw_sim_node *n);
 /* Acknowledged records whose offsets were acknowledged again, for other records. */
 int rw_rig_overwritten(void);
 /* Runs until each partition has taken a record with acks=all at another broker than the victim.

@@ -254,6 +254,10 @@ def _():
         struct.pack_into(">I", batch, 17, crc32c(batch[21:]))
         f.seek(0)
         f.write(batch)
+    with open(node.segments("__cluster_metadata")[0].replace(".log", ".batchindex"), "r+b") as f:
+        entry = bytearray(f.read(28))
+        entry[16:20] = batch[17:21]
+        os.pwrite(f.fileno(), entry + crc32c(entry).to_bytes(4, "big"), 0)
     c.create("made-meanwhile", [(other.id,)])
     # Without its vote, it finds the leader by fetching from the other voters.
     os.truncate(node.data + "/__cluster_metadata-0/quorum-state", 9)

@@ -549,7 +549,6 @@ def _():
     with Relay(c.controller.listens["CONTROLLER"], delay) as relay:
         c[3].keys["controller.quorum.voters"] = f"{c.controller.id}@127.0.0.1:{relay.port}"
         start(c, c[1], c[3])
-        c[3].says("a segment is missing")
         until(lambda: not c[3].view().topics["t"][0].isr, "node 3 stays in sync")
         stays(lambda: c[3].view().topics["t"][0].leader < 0, "node 2 is not waited for", 3)
         start(c, c[2])
@@ -584,7 +583,8 @@ def _():
     c[3].start()
     until(lambda: os.path.exists(folder + "/quorum-state"), "quorum-state is not written anew")
     c[3].kill()
-    os.remove(folder + "/leader-epoch-checkpoint")
+    for path in [folder + "/leader-epoch-checkpoint", *glob.glob(folder + "/*.batchindex")]:
+        os.remove(path)
     raise_last_epoch(c[3], "__cluster_metadata")
     c[3].start()
     c[3].says("this node has no vote")
@@ -763,7 +763,7 @@ def _():
     until(lambda: not glob.glob(c[2].data + "/t-0.*-stray"), "the former copy stays")
 
 
-@scenario("a replica without batches or epochs does not win the election, and is copied again")
+@scenario("a replica without batches or epochs does not win the election, and is repaired")
 def _():
     c = Cluster(replica_high_watermark_checkpoint_interval_ms=3600000)
     c.create("t", [(1, 2, 3)], segment_bytes=16384)
@@ -782,7 +782,6 @@ def _():
     write_file(c[3].data + "/replication-offset-checkpoint", "0\n1\nt 0 1\n")
     start(c, c[2], c[3])
     until(lambda: sorted(c.partitions("t")[0].isr) == [2, 3], "node 3 does not rejoin")
-    c[3].says("began a log anew")
     start(c, c[1])
     same(written, values(c.equal_replicas("t")[0]), "the records")
     is_healthy(c)
@@ -881,7 +880,6 @@ def _():
         path.unlink()
     start(c, c[3])
     is_whole_everywhere(c, "t", ["old", "new", "newer", "newest"])
-    until(lambda: "began a log anew" in c[3].log(), "it is not copied again")
     assert "cut_refused" not in c[3].log(), c[3].log()
 
 

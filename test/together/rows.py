@@ -60,4 +60,11 @@ SHOWN = {
     "the audit log": WAITING,
     "A batch is corrupt on every replica, and its producer retries it.":
         ("unit/log/test_evidence.c", "only_a_possible_retry_of_a_skipped_batch_waits"),
+    "After a power failure, the synced mark can be five seconds old. Invalid bytes above it may be "
+    "an incomplete write, or acknowledged records that were corrupted.":
+        ("unit/log/test_cut_file.c", "the_cut_file_has_the_torn_batch_and_all_after_it"),
+    "Those newest records vanish without a trace, or the whole disk is rolled back.":
+        ("together/rules.py", "a single broker whose disk is rolled back"),
+    "A batch's header is corrupt, and its entry in the batch index is lost or was never written.":
+        ("unit/log/test_batch_index.c", "a_replica_that_adopts_a_break_is_no_witness"),
 }

@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import signal
 import socket
 from pathlib import Path
@@ -134,6 +135,23 @@ def _():
     c[1].start()
     c.write("t", ["new"])
     same(["new"], values(c.read("t")))
+
+
+@scenario("a single broker whose disk is rolled back logs only an unclean start")
+def _():
+    b = Broker()
+    b.create("t")
+    b.write("t", ["old"])
+    b.kill()
+    shutil.copytree(b.data, here("snapshot"))
+    b.start()
+    b.write("t", ["lost"])
+    b.stop()
+    shutil.rmtree(b.data)
+    os.rename(here("snapshot"), b.data)
+    b.start()
+    same(["old"], values(b.read("t")))
+    same("false", re.findall(r"data directory is open.* clean=(\w+)", b.log())[-1])
 
 
 main()

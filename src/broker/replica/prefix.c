@@ -237,7 +237,8 @@ static void replica_answered(struct rw_node_request *call)
     ask_next(round);
 }
 
-/* A fetch beyond the end reads nothing, and is answered with the replica's local start. */
+/* A fetch beyond the end reads nothing, and is answered with the replica's local start. It names
+ * no leader epoch, because the replica may not know the new one yet. */
 static void ask_for_start(struct rw_prefix_round *round, int32_t broker)
 {
     const struct rw_partition *p = round->replica->partition;
@@ -248,7 +249,6 @@ static void ask_for_start(struct rw_prefix_round *round, int32_t broker)
     rw_fetch_request_topic_init(&topic);
     rw_fetch_request_partition_init(&row);
     row.partition = p->index;
-    row.current_leader_epoch = p->part.leader_epoch;
     row.fetch_offset = INT64_MAX;
     topic.topic_id = p->topic_id;
     topic.n_partitions = q.n_topics = 1;
