@@ -80,6 +80,16 @@ def change_an_epoch_and_remove_its_file(node, topic):
     os.remove(f"{node.data}/{topic}-0/leader-epoch-checkpoint")
 
 
+def remove_the_batch_indexes(node, topic):
+    for path in glob.glob(f"{node.data}/{topic}-0/*.batchindex"):
+        os.remove(path)
+
+
+def remove_what_confirms_the_epochs(node, topic):
+    change_an_epoch_and_remove_its_file(node, topic)
+    remove_the_batch_indexes(node, topic)
+
+
 def remove_the_start(node, topic):
     os.remove(node.segments(topic)[0])
 
@@ -151,13 +161,14 @@ def _():
     damages = DAMAGES + [cut_a_compacted_middle, remove_a_compacted_segment, change_the_topic_id]
     damages += [change_an_epoch_and_remove_its_file, remove_a_compacted_segment_and_the_manifest]
     damages += [remove_a_segment_and_the_hidden_files, remove_the_start_and_the_hidden_files]
+    damages += [remove_what_confirms_the_epochs]
     written = {d: write_segments(c, d.__name__) for d in damages}
     stop_in_turn(c)
     for damage in damages:
         damage(c[3], damage.__name__)
     step("node 3 starts first")
     start(c, c[3])
-    for topic in ("cut_the_end", "change_the_topic_id"):
+    for topic in ("cut_the_end", "change_the_topic_id", "remove_what_confirms_the_epochs"):
         until(lambda: c.partitions(topic)[0].leader < 0, f"the short log of {topic} leads")
     is_reported(c, c[3], "log_short")
     start(c, c[1], c[2])
@@ -543,7 +554,8 @@ def _():
     c = Cluster(rollway_recovery_wait_ms=3600000)
     write_segments(c, "t")
     stop_in_turn(c)
-    remove_a_segment(c[3], "t")  # it is unfit, and no follower gets in sync
+    remove_what_confirms_the_epochs(c[3], "t")  # this makes it unfit
+    remove_a_segment(c[3], "t")  # so no follower gets in sync
     for node in (c[1], c[2]):
         remove_the_folder(node, "t")
     with Relay(c.controller.listens["CONTROLLER"], delay) as relay:
@@ -944,7 +956,9 @@ def _():
     written = write_segments(c, "t")
     lead_without_the_first_segment(c, looks_deleted=True)  # or it would notice, and repair itself
     c[3].says("leader_lacks_records")
-    change_an_epoch_and_remove_its_file(c[2], "t")
+    remove_a_compacted_segment_and_the_manifest(c[2], "t")
+    remove_the_hidden_files(c[2], "t")
+    remove_the_batch_indexes(c[2], "t")  # nothing explains the gap, so it is copied again
     with open(c[2].data + "/t-0/partition.metadata") as f:
         topic_id = f.read().split()[-1]
     start(c, c[2])
