@@ -89,6 +89,9 @@ static int check_batch(struct check *c, struct rw_scan *scan)
         c->v->checksum = mix(c->v->checksum, body + 8, 4);
         c->v->checksum = mix(c->v->checksum, body + 16, rw_batch_size(b) - 16);
     }
+    if (!scan->has_entry && scan->entries.is_complete && scan->entries.has_next)
+        bad_entry(c, RW_SUFFIX_BATCHINDEX, scan->entries.slots_before, RW_ENTRY_BYTES,
+                  "the entry of a batch is invalid");
     c->next = rw_batch_last_offset(b) + 1;
     return RW_OK;
 }

@@ -127,8 +127,8 @@ static int write_entry(struct rw_walk *w)
     return rc == RW_E_FULL && w->mode == RW_WALK_RECOVER ? RW_OK : rc;
 }
 
-/* Its header may be wrong, so the replica is no witness in an election until it is in sync again.
- * That is stored before the new entry hides the doubt. */
+/* Its header may be wrong, so a replica must not win an election with it, and is copied again. That
+ * is stored before the new entry hides the doubt. */
 static int report_adoption(struct rw_walk *w)
 {
     report(w, RW_WARN,
@@ -136,10 +136,9 @@ static int report_adoption(struct rw_walk *w)
            w->scan.batch.base_offset);
     if (atomic_exchange(&w->log->has_adopted, true) || !w->log->is_replica)
         return RW_OK;
-    if (rw_log_is_metadata(w->log)) /* a snapshot replaces it */
-        return rw_log_demand_copy(w->log);
-    rw_log_set_short(w->log, true);
-    return rw_log_store_damage(w->log);
+    if (!rw_log_is_metadata(w->log)) /* a voter keeps that in its quorum state */
+        rw_log_set_short(w->log, true);
+    return rw_log_demand_copy(w->log);
 }
 
 static void note_corruption(struct rw_walk *w, int64_t from, int64_t below)

@@ -561,6 +561,19 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     fails 8 "t-0 had records and is missing" log verify broker/data
 }
 
+@test "a log that has lost its first segment does not cost the backup its copy" {
+    start broker
+    "$RW_BIN" topic create t --config segment.bytes=1024
+    for value in one two; do printf '%s%1000s\n' "$value" '' | "$RW_BIN" produce t; done
+    rw_broker_stop TERM
+    "$RW_BIN" log backup broker/data saved
+    rm "broker/data/t-0/$FIRST.log"
+    "$RW_BIN" log backup broker/data saved 2>said
+    grep "offsets 0 to 2, is kept in" said
+    "$RW_BIN" log restore saved/t-0/before-damage-* back
+    [ "$("$RW_BIN" log export back | xargs)" = "one two" ]
+}
+
 @test "a cut that only the high watermark shows does not replace the longer copy" {
     start broker --set replica.high.watermark.checkpoint.interval.ms=50
     echo one | "$RW_BIN" produce t

@@ -142,6 +142,17 @@ assert d[3] == {'type': 'zeros', 'position': $size, 'size': 50000}"
     "$RW_BIN" log verify a
 }
 
+@test "verify reports a corrupt batch index, and reindex repairs it" {
+    make_log a
+    printf x | dd of="a/$FIRST.batchindex" bs=1 seek=2 conv=notrunc status=none
+    run "$RW_BIN" log verify a
+    echo "$output"
+    [ "$status" -eq 8 ]
+    [[ "$output" == *".batchindex: position 0: the entry of a batch is invalid"* ]]
+    "$RW_BIN" log reindex a
+    "$RW_BIN" log verify a
+}
+
 @test "reindex never removes records" {
     make_log a
     second=$("$RW_BIN" log dump --json "a/$FIRST.log" | python 'print(d[1]["position"])')

@@ -116,9 +116,10 @@ def _():
 
     if options.controller == "kafka":
         raise Skip("Kafka's controllers have their own time-outs")
+    folders = [in_memory() for _ in range(3)]  # they must outlive the nodes
     c = Cluster(start=False, voters=3)
-    for node in c.nodes:
-        node.data = in_memory()
+    for node, folder in zip(c.nodes, folders):
+        node.data = folder
     c.start()
     writer, reader = under_load(c)
     until(lambda: bears(paused(c.active_controller())), "no pause is short enough")

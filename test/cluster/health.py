@@ -288,9 +288,10 @@ def _():
 @scenario("a node that dies during a login is not blamed for its password or protocol")
 def _():
     options.secured = True
+    folders = [in_memory() for _ in range(4)]  # an overdue sync is an error too
     c = Cluster(start=False)
     for node in c.nodes:
-        node.data = in_memory()  # an overdue sync is an error too
+        node.data = folders.pop()
     c.start()
     c.create("t", [(1, 2, 3)])
     c[1].pause()

@@ -808,6 +808,26 @@ def raise_last_epoch(node, topic):
         f.write(b"\x01")
 
 
+@scenario("a short replica does not win the election with an epoch that it has adopted")
+def _():
+    c = Cluster(replica_high_watermark_checkpoint_interval_ms=3600000)
+    c.create("t", [(3, 2, 1)], min_insync_replicas=2)
+    written = numbered("r", 4)
+    for value in written:
+        c.write("t", [value])
+    c.kill(c.brokers)
+    os.truncate(c[3].first_segment("t"), 2 * (12 + log_bytes(c[3], "t")[11]))
+    raise_last_epoch(c[3], "t")
+    remove_the_batch_indexes(c[3], "t")
+    for path in glob.glob(c[3].data + "/*journal*"):
+        os.remove(path)
+    write_file(c[3].data + "/replication-offset-checkpoint", "0\n1\nt 0 2\n")
+    start(c)
+    c[3].says("adopted a batch")
+    is_whole_everywhere(c, "t", written)
+    is_healthy(c)
+
+
 @scenario("followers that copy an impossible epoch from the only complete log keep their records")
 def _():
     c = Cluster(replica_lag_time_max_ms=3000)

@@ -251,7 +251,8 @@ static int set_aside_if_less_damaged(struct backup *b, const char *dir,
                                      const struct rw_backup_plan *p)
 {
     struct rw_path place, aside;
-    const struct rw_backup_log *old = p->damaged ? last_copy_of(b, p, &place) : NULL;
+    const struct rw_backup_log *old =
+        p->damaged || p->has_lost_start ? last_copy_of(b, p, &place) : NULL;
     if (!old || !rw_backup_is_worse_than(&b->copy, p, old))
         return RW_OK;
     const int rc = rw_backup_set_aside(b->cli, &b->copy, &b->before, old, place.s, &aside);

@@ -2,10 +2,12 @@
 #include "cli/backup/plan.h"
 
 #include "backup/files.h"
+#include "base/order.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
 #include "log/compact/compact.h"
 #include "log/descriptors.h"
+#include "log/missing.h"
 #include "log/scan.h"
 #include "metalog/control.h"
 #include "os/machine.h"
@@ -162,6 +164,7 @@ int rw_backup_plan_make(struct rw_log_home *home, const char *dir, struct rw_bac
         if (p->beside.start < p->start && rw_file_is_in(rw_os_env(), dir, RW_ROWS_NAME))
             p->start = p->beside.start;
         p->damaged += v.bad_batches;
+        p->has_lost_start = rw_max(rw_log_expected_first(log), p->beside.start) < rw_log_start(log);
         const struct rw_log_found found = {.end = p->end, .has_bad_batches = p->damaged > 0};
         p->is_short = rw_log_is_short(home, &p->beside, log, &found);
         rc = count_damaged_snapshots(p);

@@ -17,6 +17,7 @@ struct rw_backup_plan {
     uint64_t damaged;
     bool tail;           /* the rest of the last segment can not be read, and counts */
     bool is_short;       /* it ends below its recovery point, and nothing lies behind */
+    bool has_lost_start; /* its manifest names segments before the first */
     bool is_past_moment; /* it could not be cut, because later records have replaced older ones */
 };
 

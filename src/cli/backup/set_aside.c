@@ -34,7 +34,7 @@ static bool is_changed(struct rw_backup_copy *c, const struct rw_backup_plan *p,
 bool rw_backup_is_worse_than(struct rw_backup_copy *c, const struct rw_backup_plan *p,
                              const struct rw_backup_log *old)
 {
-    if (p->damaged > old->damaged)
+    if (p->damaged > old->damaged || (p->has_lost_start && old->start < p->start))
         return true;
     /* The count stays when a gap grows, or when retention has taken the earlier damage. */
     for (size_t i = 0; p->damaged && i < old->files.n; i++)

@@ -135,6 +135,7 @@ static void a_replica_that_adopts_a_break_is_no_witness(void **state)
         log_test_power_cut(&r.t, 1);
         reopen(&r, KILLED_AFTER_CHECKPOINT);
         assert_true(rw_log_was_short(r.t.log));
+        assert_true(rw_log_must_be_copied(r.t.log));
         log_test_deinit(&r.t);
     }
 }
