@@ -158,8 +158,8 @@ static bool is_confirmed(const struct walk *w, const struct rw_buf *bytes, size_
 {
     const size_t end = at + rw_batch_size(b);
     const int64_t next = rw_batch_last_offset(b) + 1;
-    return next == w->known_end || (end + RW_BATCH_HEADER_SIZE <= bytes->n &&
-                                    (int64_t)rw_load_be64(bytes->p + end) == next);
+    const bool is_last = end + RW_BATCH_HEADER_SIZE > bytes->n || !rw_load_be32(bytes->p + end + 8);
+    return next == (is_last ? w->known_end : (int64_t)rw_load_be64(bytes->p + end));
 }
 
 /* Where the next intact batch begins after the corrupt one at `at`, which should have `base`. The

@@ -211,8 +211,8 @@ def _():
     same([("NONE", 5)], b.offsets("t", (0, EARLIEST)))
 
 
-@scenario("all records of a log are cut off before its file is closed: they are reported, and their "
-          "offsets are not used again")
+@scenario("all records of a log are cut off before its file is closed: they are reported, and "
+          "their offsets are not used again")
 def _():
     b = start()
     cut(five_records(b))

@@ -198,11 +198,27 @@ static void a_wrong_offset_that_ends_at_the_mark_replaces_no_batch(void **state)
     struct rw_remains damaged = examine(&sim, &all_synced, false);
     assert_true(damaged.n == 2 && damaged.rows[0].base == 1);
     assert_memory_equal(damaged.batches.p, good.batches.p + good.rows[1].at, damaged.batches.n);
-    /* In old data a wrong offset can pass. A contiguous copy overrules it. */
+    /* Two wrong offsets in old data can confirm each other. A contiguous copy overrules them. */
     memcpy(damaged.batches.p + damaged.rows[1].at, good.batches.p + good.rows[1].at,
            good.rows[1].size);
     assert_int_equal(rw_remains_fill(&damaged, &good), RW_OK);
     assert_memory_equal(damaged.batches.p, good.batches.p, good.batches.n);
+    rw_remains_deinit(&damaged);
+    rw_remains_deinit(&good);
+    rw_sim_env_deinit(&sim);
+}
+
+static void only_the_last_batch_of_old_data_is_confirmed_by_the_mark(void **state)
+{
+    struct rw_sim_env sim;
+    (void)state;
+    make_old_log(&sim);
+    struct rw_remains good = examine(&sim, &all_synced, false);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 7, 3), RW_OK);
+    struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_true(damaged.n == 1 && damaged.rows[0].base == 2);
+    assert_memory_equal(damaged.batches.p, good.batches.p + good.rows[2].at, good.rows[2].size);
     rw_remains_deinit(&damaged);
     rw_remains_deinit(&good);
     rw_sim_env_deinit(&sim);
@@ -340,6 +356,7 @@ int main(void)
         cmocka_unit_test(each_wrong_bit_is_restored_or_damage_or_a_torn_end),
         cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
         cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
+        cmocka_unit_test(only_the_last_batch_of_old_data_is_confirmed_by_the_mark),
         cmocka_unit_test(an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offset),
         cmocka_unit_test(a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
