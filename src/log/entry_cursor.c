@@ -108,7 +108,7 @@ static uint32_t guess_slot(const struct rw_entry_cursor *c, const struct search 
 /* Narrows the search by the block that begins at this slot, or by the first valid entry after. */
 static int search_block(struct rw_entry_cursor *c, struct search *q, uint32_t from)
 {
-    struct rw_entry e;
+    struct rw_entry e = {0};
     for (uint32_t slot = from; slot < q->below; slot++) {
         if (slot - from >= RW_CURSOR_SLOTS && c->slots_before > from)
             return RW_OK;
@@ -168,7 +168,7 @@ int rw_entry_cursor_move(struct rw_entry_cursor *c, uint64_t at)
 
 int rw_entry_cursor_find_last(struct rw_entry_cursor *c, uint32_t slots, bool is_any, int64_t floor)
 {
-    struct rw_entry e;
+    struct rw_entry e = {0};
     rw_entry_cursor_init(c, c->log, c->segment);
     c->slots = slots;
     while (slots-- > 0) {

@@ -93,8 +93,9 @@ int rw_save_removed(struct rw_log *log, const struct rw_segment *s, uint64_t fro
     int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_LOG, RW_SUFFIX_REMOVED);
     if (!rc)
         rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
-    if (!rc)
-        rc = f->ops->size(f, &size);
+    if (rc)
+        return rc;
+    rc = f->ops->size(f, &size);
     if (!rc)
         rc = rw_copy_bytes(s->file, from, to, f, &size);
     if (rc == RW_E_SHORT) /* the file has lost the rest */
