@@ -367,11 +367,14 @@ int rw_scan_resync(struct rw_scan *s)
     struct place place = {s->next, s->offset, INT32_MIN, false};
     const uint8_t *p;
     int rc = s->has_batch ? check_batch_crc(s, s->at, &s->batch, &p) : RW_OK;
-    /* The corruption began with that batch. Its header may still lead to the next one. */
+    /* The corruption began with that batch. Its header, and those of corrupt batches after it, may
+     * still lead to an intact one. */
     if (rc && !rw_read_has_failed(rc)) {
         place.at = s->at;
         place.offset = s->batch.base_offset;
-        rc = try_at(s, stopped);
+        do
+            rc = try_at(s, (struct place){s->next, s->offset, s->epoch, s->placed});
+        while (rc == 0 && s->has_batch);
     }
     while (rc == 0) {
         place.at++;
