@@ -162,29 +162,31 @@ static bool is_confirmed(const struct walk *w, const struct rw_buf *bytes, size_
     return next == (is_last ? w->known_end : (int64_t)rw_load_be64(bytes->p + end));
 }
 
-/* Where the next intact batch begins after the corrupt one at `at`, which should have `base`. The
- * bytes are searched only beyond the entries. */
-static size_t skip_damage(const struct walk *w, const struct rw_buf *bytes, size_t at, int64_t base,
-                          struct rw_batch *ret_batch)
+/* Where the next intact batch begins after the corrupt one at `from`, which should have `base`.
+ * Only bytes that no entry covers are searched. */
+static size_t skip_damage(const struct walk *w, const struct rw_buf *bytes, size_t from,
+                          int64_t base, struct rw_batch *ret_batch)
 {
     struct rw_entry e, last = rw_entry_origin(-1);
-    for (size_t slot = 0, from = at; next_entry(w, bytes, &slot, &e);) {
-        if (e.at < from)
+    for (size_t slot = 0, at = from + 1;;) {
+        const bool has_entry = next_entry(w, bytes, &slot, &e);
+        if (has_entry && e.at < from)
             continue;
+        for (; at < (has_entry ? e.at : bytes->n); at++)
+            if (rw_batch_check(bytes->p + at, bytes->n - at, ret_batch) == RW_OK &&
+                ret_batch->base_offset > base &&
+                ((at == rw_entry_end_at(&last) &&
+                  ret_batch->base_offset == rw_entry_end_offset(&last)) ||
+                 is_confirmed(w, bytes, at, ret_batch)))
+                return at;
+        if (!has_entry)
+            return bytes->n;
         if (e.at > from && rw_entry_equals_header(&e, bytes->p + e.at) &&
             rw_batch_check(bytes->p + e.at, bytes->n - e.at, ret_batch) == RW_OK)
             return e.at;
-        at = rw_entry_end_at(&e) - 1;
+        at = rw_entry_end_at(&e);
         last = e;
     }
-    while (++at < bytes->n)
-        if (rw_batch_check(bytes->p + at, bytes->n - at, ret_batch) == RW_OK &&
-            ret_batch->base_offset > base &&
-            ((at == rw_entry_end_at(&last) &&
-              ret_batch->base_offset == rw_entry_end_offset(&last)) ||
-             is_confirmed(w, bytes, at, ret_batch)))
-            break;
-    return at;
 }
 
 static int read_segment(struct walk *w, int64_t base, struct rw_buf *bytes)

@@ -8,6 +8,7 @@
 #include "metalog/metalog.h"
 #include "metalog/stored_log.h"
 #include "log/checkpoint.h"
+#include "log/entry.h"
 #include "sim/env.h"
 #include "wire/messages.h"
 
@@ -224,6 +225,21 @@ static void only_the_last_batch_of_old_data_is_confirmed_by_the_mark(void **stat
     rw_sim_env_deinit(&sim);
 }
 
+static void an_intact_batch_is_found_before_the_next_valid_entry(void **state)
+{
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    for (uint64_t at = 0; at < 2 * (uint64_t)RW_ENTRY_BYTES; at += RW_ENTRY_BYTES)
+        assert_int_equal(
+            rw_sim_disk_rot(sim.disk, FOLDER "/00000000000000000000.batchindex", at, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
+    struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_true(damaged.n == 2 && damaged.rows[0].base == 1);
+    rw_remains_deinit(&damaged);
+    rw_sim_env_deinit(&sim);
+}
+
 static void an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offset(void **state)
 {
     enum { LAST_OFFSET_DELTA_AT = 24 };
@@ -357,6 +373,7 @@ int main(void)
         cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
         cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
         cmocka_unit_test(only_the_last_batch_of_old_data_is_confirmed_by_the_mark),
+        cmocka_unit_test(an_intact_batch_is_found_before_the_next_valid_entry),
         cmocka_unit_test(an_intact_batch_is_found_between_a_corrupt_last_offset_and_base_offset),
         cmocka_unit_test(a_corrupt_last_epoch_without_a_state_does_not_prevent_the_repair),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),

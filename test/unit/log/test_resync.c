@@ -84,6 +84,27 @@ static void a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log(vo
     }
 }
 
+static void headers_lead_past_two_corrupt_batches_without_entries(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_path index;
+    create(&t);
+    t.config.segment_bytes *= 2;
+    rw_log_configure(t.log, &t.config);
+    append_up_to(&t, END);
+    log_test_close(&t, true);
+    assert_int_equal(rw_path_of(&index, t.dir, 0, RW_SUFFIX_BATCHINDEX, NULL), RW_OK);
+    for (uint64_t slot = 0; slot < PER_SEGMENT; slot++)
+        assert_int_equal(rw_sim_disk_rot(t.disk, index.s, slot * RW_ENTRY_BYTES, 1), RW_OK);
+    flip(&t, 0, RW_BATCH_HEADER_SIZE, 1);
+    flip(&t, RECORDS, RW_BATCH_HEADER_SIZE, 1);
+    open_log(&t, (struct rw_log_open_args){.synced = END});
+    assert_true(rw_log_has_damage_in(t.log, (struct rw_range){0, RECORDS}));
+    assert_false(rw_log_has_damage_in(t.log, (struct rw_range){SECOND_BASE - RECORDS, END}));
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -91,6 +112,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_length_and_offset_do_not_cost_the_last_intact_batch),
         cmocka_unit_test(a_corrupt_offset_casts_no_doubt_on_the_expected_one_after_it),
         cmocka_unit_test(a_corrupt_offset_after_corruption_does_not_extend_a_compacted_log),
+        cmocka_unit_test(headers_lead_past_two_corrupt_batches_without_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
