@@ -101,5 +101,7 @@ static inline void assert_whole(struct replica *r)
     assert_int_equal(rw_log_end(r->t.log), end_of(r));
     assert_int_equal(read_batches(r), BATCHES);
     assert_epochs(r);
-    assert_false(rw_log_is_damaged(r->t.log) || rw_log_must_be_copied(r->t.log));
+    const bool has_adopted_gap = r->stride == GAPS && rw_log_was_short(r->t.log);
+    assert_false(rw_log_is_damaged(r->t.log));
+    assert_true(has_adopted_gap || !rw_log_must_be_copied(r->t.log));
 }

@@ -94,6 +94,7 @@ static void headers_lead_past_two_corrupt_batches_without_entries(void **state)
     rw_log_configure(t.log, &t.config);
     append_up_to(&t, END);
     log_test_close(&t, true);
+    t.config.segment_bytes /= 2; /* flip() derives the size of a batch from it */
     assert_int_equal(rw_path_of(&index, t.dir, 0, RW_SUFFIX_BATCHINDEX, NULL), RW_OK);
     for (uint64_t slot = 0; slot < PER_SEGMENT; slot++)
         assert_int_equal(rw_sim_disk_rot(t.disk, index.s, slot * RW_ENTRY_BYTES, 1), RW_OK);
