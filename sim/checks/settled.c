@@ -137,9 +137,12 @@ static bool is_link_blocked(int node, bool is_inbound)
     return false;
 }
 
-static bool can_report(const struct rw_sim_node *n)
+static bool can_report(const struct rw_sim_node *n, const struct rw_sim_history *h)
 {
-    return n->process.is_alive && n->is_ready && !n->volume.hangs && !is_link_blocked(n->id, false);
+    if (!n->process.is_alive || !n->is_ready || n->volume.hangs || is_link_blocked(n->id, false))
+        return false;
+    const struct rw_partition *p = rw_sim_replica_at(n->id, h);
+    return !(n->stays_full && p && rw_partition_is_recovering(p)); /* recovery may need space */
 }
 
 /* Nobody can copy these records, and nobody knows whether an earlier leader has committed them. */
@@ -154,7 +157,7 @@ static bool needs_node(const struct rw_sim_history *h, int node)
     const unsigned own = 1u << node, trusted = h->state.isr | h->state.eligible;
     const bool is_second_witness = (trusted | h->state.last_known) & own && !(trusted & ~own) &&
                                    __builtin_popcount(h->state.last_known & ~own) == 1;
-    return is_second_witness && ((h->state.leader < 0 && !can_report(rw_sim_node(node))) ||
+    return is_second_witness && ((h->state.leader < 0 && !can_report(rw_sim_node(node), h)) ||
                                  has_unreachable_records(node, h));
 }
 

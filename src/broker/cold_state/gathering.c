@@ -382,6 +382,7 @@ void rw_state_gathering_start(struct rw_state_gathering *g)
                                        .timeout_us = ANSWER_US,
                                        .done = ends_listed};
     rw_inner_open(&g->local, g->shard, &(struct rw_net_peer){0});
+    g->local.party = RW_PARTY_BROKERS; /* this broker answers as the others do */
     g->state.renewal_ms = rw_state_renewal_ms(g->shard);
     g->state.taken_over_ms = rw_config_ownership(g->shard->config).taken_over_ms;
     add_topics(g, meta);
