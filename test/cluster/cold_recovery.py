@@ -509,6 +509,20 @@ def _():
     same(made, values(new.read("t")))
 
 
+@scenario("copying the cluster's state writes nothing to the offsets topic")
+def _():
+    bucket = Bucket()
+    c = cluster_of(bucket, TAILS)
+    c.create("t", **TIERED)
+    c.write("t", ["read"])
+    c[1].rollway("consume", "t", "--group", "g", "-e")
+    for node in c.brokers:
+        c.settled("__consumer_offsets")
+        c.lead("__consumer_offsets", {0: node.id})
+        end = c.end("__consumer_offsets")
+        stays(lambda: c.end("__consumer_offsets") == end, f"it grows while {node} leads", 1)
+
+
 @scenario("a long history is appended to, and is found again with a few GETs")
 def _():
     bucket = Bucket()
