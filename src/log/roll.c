@@ -224,7 +224,8 @@ static int try_roll(struct rw_log *log, int64_t base, struct rw_segment *spare)
      * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
      * in any case, since it rolls on an event loop. But if a truncation has left the end in a gap,
      * no flush is due, and only the closing entry tells that gap from a loss. */
-    const bool ends_in_gap = rw_entry_end_offset(&old->batches.last) < atomic_load(&log->end);
+    const bool ends_in_gap =
+        !log->contiguous && rw_entry_end_offset(&old->batches.last) < atomic_load(&log->end);
     const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail && !ends_in_gap;
     const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
     /* Without a manifest, a segment that lacks its batch index passes for old data, and an end that

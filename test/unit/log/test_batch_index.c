@@ -289,6 +289,24 @@ static void only_a_break_costs_a_second_sync(void **state)
     log_test_deinit(&r.t);
 }
 
+/* A broker rolls on an event loop. */
+static void an_invalid_last_entry_makes_no_roll_sync(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_sim_disk_stats before, after;
+    fill(&r, RECORDS);
+    log_test_close(&r.t, true);
+    assert_int_equal(rw_sim_disk_rot(r.t.disk, index_of(&r, 0).s, RW_ENTRY_BYTES, 1), RW_OK);
+    open_alone(&r, true, (int64_t)BATCHES * RECORDS);
+    assert_int_equal(rw_log_truncate(r.t.log, (int64_t)2 * RECORDS), RW_OK);
+    rw_sim_disk_stats(r.t.disk, &before);
+    assert_int_equal(rw_log_roll(r.t.log), RW_OK);
+    rw_sim_disk_stats(r.t.disk, &after);
+    assert_int_equal(after.ops[RW_SIM_OP_SYNC], before.ops[RW_SIM_OP_SYNC]);
+    log_test_deinit(&r.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +320,7 @@ int main(void)
         cmocka_unit_test(an_acknowledged_break_survives_every_power_cut),
         cmocka_unit_test(a_failed_append_keeps_the_entry_of_an_earlier_break),
         cmocka_unit_test(only_a_break_costs_a_second_sync),
+        cmocka_unit_test(an_invalid_last_entry_makes_no_roll_sync),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
