@@ -381,7 +381,9 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
                                   .agree_from = rw_partition_agree_from(p),
                                   .high_watermark = p->found.high_watermark};
     if (kind == RW_PART_RECOVERED && p->found.has_replicas && !p->found.is_new) {
-        found.has_hole = rw_log_has_lost_epochs(p->log);
+        /* Both are set when it adopts a header that may be wrong. */
+        const bool is_doubtful = rw_log_must_be_copied(p->log) && rw_log_was_short(p->log);
+        found.has_hole = is_doubtful || rw_log_has_lost_epochs(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     found.was_short = p->found.was_short = rw_log_was_short(p->log);
