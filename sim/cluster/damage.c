@@ -193,7 +193,9 @@ static void flip_bit(const struct walk *w, uint64_t at)
     if (is_of_batch && !rw_sim_has_decay() && rw_sim_chance(30) && flip_entry(w, start))
         return;
     /* One of the two copies of each header is spared. */
-    if ((is_of_batch && rw_sim_find_entry(w->disk, w->found.s, start) < 0) ||
+    const bool hits_header =
+        is_of_batch || (is_in_batch && rw_sim_has_decay() && at - start < RW_BATCH_HEADER_SIZE);
+    if ((hits_header && rw_sim_find_entry(w->disk, w->found.s, start) < 0) ||
         !is_in_budget(w, w->found.s, at, at + 1))
         return;
     rw_sim_tell("byte %" PRIu64 " of %" PRIu64 " in %s is wrong by %#x", at, w->found_bytes,

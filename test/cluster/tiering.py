@@ -228,6 +228,30 @@ def _():
     same(made, values(c.read("t")))
 
 
+@scenario("a leader that joined after tiering was switched off and on learns what was deleted")
+def _():
+    bucket = Bucket()
+    c = cluster_with(bucket, remote_log_manager_task_interval_ms=100)
+    c.create("t", [(1, 2)], min_insync_replicas=1, **TIERED)
+    made = fill(c, [1, 2])
+    local_start = int(os.path.basename(c[1].segments("t")[0])[:20])
+    c[2].stop()
+    c[1].stop()
+    c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+    c.configure("t", remote_storage_enable="true")
+    for key in bucket.records():  # as a replica does that has heard of it before it stopped
+        del bucket.objects[key]
+    step("node 1 waits for node 2, which may have the records, and node 3 takes over")
+    c[1].start()
+    c[1].says("wait for a replica")
+    c.reassign("t", {0: [3, 1, 2]})
+    until(lambda: 3 in c.partitions("t")[0].isr, "node 3 does not get in sync")
+    until(lambda: c.elect("t", [0]) == {0: "NONE"}, "node 3 is not elected")
+    c[2].start()
+    until(lambda: c.start_of("t") == local_start, "readers wait for deleted records")
+    same(made[local_start:], values(c.read("t")))
+
+
 @scenario("all replicas of a restored topic begin behind the objects of its source")
 def _():
     bucket = Bucket()

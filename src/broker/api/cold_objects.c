@@ -2,6 +2,7 @@
 #include "base/order.h"
 #include "broker/api/api.h"
 #include "broker/cold/tier.h"
+#include "broker/partition/cold.h"
 #include "broker/partition/fan_out.h"
 #include "log/tiered.h"
 
@@ -57,6 +58,7 @@ static void rows_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     item->out->agreed_end = f->end;
     item->out->copied_below = rw_tier_vouches_below(p);
     item->out->intact_below = rw_tier_vouches_behind_gaps(p, &item->out->missing_below);
+    rw_partition_note_void(i->partition, item->in->void_below);
     item->out->first_offset = latest_beginning(p);
     if (!rows_need_no_log(fan, i) && p->log &&
         rw_log_find_beginning(p->log, item->out->first_offset, &item->snapshot,

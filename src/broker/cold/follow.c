@@ -199,7 +199,8 @@ static void add_question(struct rw_cold_ask *ask, struct rw_tier *t)
                    .edition = t->told.edition,
                    .rows_end = t->told.end,
                    .begins_anew = begins_anew,
-                   .hole_below = rw_partition_hole_below(p)};
+                   .hole_below = rw_partition_hole_below(p),
+                   .void_below = rw_partition_void_below(p)};
 }
 
 static void ask_leader(struct rw_cold_shard *home, struct rw_cold_ask *ask, int32_t leader)

@@ -176,6 +176,13 @@ void rw_partition_trim_void(struct rw_partition *p, int64_t below)
     }
 }
 
+void rw_partition_note_void(struct rw_partition *p, int64_t below)
+{
+    below = rw_min(below, p->part.local_start);
+    if (p->cold.floor > 0 && rw_partition_lacks_rows(p) && below > rw_partition_void_below(p))
+        p->cold.offloaded = (struct rw_offloaded){below, p->cold.floor - 1};
+}
+
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
 {
     int64_t void_end = 0;

@@ -78,6 +78,8 @@ RW_MUST int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_r
 void rw_partition_clip_rows(struct rw_partition *p, int64_t end);
 /* Objects with a lower stamp are void, and so are the records that only they have. */
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor);
+/* Raises rw_partition_void_below() to what another replica knows, if this one lacks rows. */
+void rw_partition_note_void(struct rw_partition *p, int64_t below);
 /* Disabling tiering has deleted this replica's only copy of the records below the offset. Moves the
  * log start there, unless an earlier leader may have kept them: then it sets awaited_void. */
 void rw_partition_trim_void(struct rw_partition *p, int64_t below);
