@@ -621,7 +621,9 @@ def _():
     for i in range(20):
         same("NONE", c[1].produce("t", 0, numbered(f"alone{i}", 5), acks=1)[0])
     c[1].stop()
-    overwrite(c[1], "alone0-0", -67, 200)  # from the header of the first batch that has to go
+    overwrite(c[1], "batch9-0", -67, 400)  # from the header of the last batch that stays
+    with open(c[1].segments("t")[0].replace(".log", ".batchindex"), "r+b") as f:
+        os.pwrite(f.fileno(), bytes(3 * 32), 9 * 32)  # or their entries would show where to cut
     for node in c[2], c[3]:
         node.start()
     c.settled("t")

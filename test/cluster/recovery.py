@@ -516,7 +516,7 @@ def _():
     for topic in topics:
         write_segments(c, topic, min_compaction_lag_ms=3600000)
     stop_in_turn(c)
-    remove_a_segment(c[3], topics[0])
+    remove_a_compacted_segment(c[3], topics[0])
     for node in (c[1], c[2]):
         remove_the_folder(node, topics[0])
     start(c)
