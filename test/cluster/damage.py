@@ -30,6 +30,12 @@ def overwrite(node, near, shift, length):
         f.write(b"\xa5" * length)
 
 
+def remove_with_its_entries(segment):
+    """Then the repair cannot write the batches into their old places."""
+    os.remove(segment)
+    os.remove(segment.replace(".log", ".batchindex"))
+
+
 def write_batches(c):
     for i in range(10):
         c.write("t", numbered(f"batch{i}", 5))
@@ -197,8 +203,8 @@ def _():
     c.kill()
     for node in c.brokers:
         overwrite(node, f"v-{node.id}.", 0, 1)
-        for topic in topics:
-            os.remove(node.segments(topic)[node.id])
+        os.remove(node.segments("t")[node.id])
+        remove_with_its_entries(node.segments("compacted")[node.id])
     c.start()
     for topic in topics:
         for node in c.brokers:
@@ -567,7 +573,7 @@ def _():
         c.write("t", [value])
     c[1].stop()
     lost = c[1].segments("t")[1]
-    os.remove(lost)
+    remove_with_its_entries(lost)
     c[1].start()
     c[2].pause()
     c[1].says("found damage in a log")
