@@ -10,6 +10,7 @@
 
 #include "base/bisect.h"
 #include "base/order.h"
+#include "log/checkpoint.h"
 #include "log/evidence.h"
 #include "log/recover_segment.h"
 
@@ -60,6 +61,29 @@ static int is_named_by(struct rw_log *log, int64_t before, int64_t base)
         rc = s->size == x->closing.at ? has_own_last_batch(s) : rw_segment_matches_index(log, s);
     rw_segment_unref(s);
     return rc;
+}
+
+int64_t rw_log_mark_of_lost_segment(struct rw_log *log)
+{
+    const struct rw_segment *last = rw_log_active(log);
+    const struct rw_entry *closing = &last->batches.closing;
+    struct rw_path index, segment;
+    struct rw_buf entries = {0};
+    struct rw_stat st;
+    struct rw_entry e;
+    int64_t mark = 0;
+    if (!last->batches.is_closed || last->size != closing->at ||
+        rw_path_of(&index, log->dir, closing->offset, RW_SUFFIX_BATCHINDEX, NULL) ||
+        rw_path_of(&segment, log->dir, closing->offset, RW_SUFFIX_LOG, NULL))
+        return 0;
+    /* In this order, because a writer may be creating the segment. */
+    if (rw_file_load(log->env, index.s, &entries) == RW_OK &&
+        log->env->vfs->ops->stat(log->env->vfs, segment.s, &st) == RW_E_NOT_FOUND)
+        for (size_t at = 0; at + RW_ENTRY_BYTES <= entries.n; at += RW_ENTRY_BYTES)
+            if (rw_entry_decode(entries.p + at, &e) && e.length > 0 && e.is_synced)
+                mark = rw_entry_end_offset(&e);
+    rw_buf_deinit(&entries);
+    return mark;
 }
 
 static int create_empty_file(struct rw_log *log, int64_t base)

@@ -423,7 +423,7 @@ int64_t rw_log_marked_end(struct rw_log *log)
 {
     int64_t mark = log->last_end;
     if (log->opened_mark <= mark)
-        return log->opened_mark;
+        return rw_max(log->opened_mark, rw_log_mark_of_lost_segment(log));
     return read_mark(log, &mark) ? log->opened_mark : rw_min(mark, log->opened_mark);
 }
 

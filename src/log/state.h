@@ -210,6 +210,8 @@ void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
 bool rw_log_lacks(struct rw_log *log, const struct rw_segment *s, struct rw_range rest);
 /* While opening: notes what is missing as damage. must_confirm_gaps: as in verdict.h. */
 RW_MUST int rw_log_look_for_missing_segments(struct rw_log *log, bool must_confirm_gaps);
+/* Read-only. The synced mark in the batch index of a lost segment after the last one; 0: none. */
+int64_t rw_log_mark_of_lost_segment(struct rw_log *log);
 
 /* read_check.c. Ends the range before a damaged batch. RW_E_CORRUPT: nothing is left of it. `size`
  * and `below` are the segment's. */

@@ -561,6 +561,15 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     fails 8 "t-0 had records and is missing" log verify broker/data
 }
 
+@test "verify notices that the newest segment was lost after a kill" {
+    start broker --set replica.high.watermark.checkpoint.interval.ms=3600000
+    "$RW_BIN" topic create t --config segment.bytes=1024
+    for value in one two; do printf '%s%1000s\n' "$value" '' | "$RW_BIN" produce t; done
+    rw_broker_stop KILL || [ $? -eq 137 ]
+    rm -f broker/data/{rollway-journal-*,t-0/00000000000000000001.log}
+    fails 8 "offsets 1 to 1 were synced and are missing" log verify broker/data
+}
+
 @test "a log that has lost its first segment does not cost the backup its copy" {
     start broker
     "$RW_BIN" topic create t --config segment.bytes=1024
