@@ -188,6 +188,7 @@ def _():
         node.kill()
     with open(c[2].data + "/replication-offset-checkpoint", "w") as high_watermarks:
         high_watermarks.write("0\n1\nt 0 30\n")
+    os.truncate(c[2].segments("t")[0].replace(".log", ".batchindex"), 0)  # as after a power failure
     with open(c[2].segments("t")[0], "r+b") as segment:
         segment.seek(segment.read().index(b"value"))
         segment.write(b"V")
