@@ -284,6 +284,7 @@ def _():
     remainder = content(c[1]).partition(b"alive")[2] + b"\0"
     with open(c[1].segments("t")[0], "wb") as f:
         f.write(b"\xa5" * 100 + remainder)
+    os.remove(c[1].segments("t")[0].replace(".log", ".batchindex"))
     overwrite(c[2], "alive", 0, 1)
     make_former_copy(c[2])
     c[1].start()
@@ -295,7 +296,7 @@ def _():
     same([("kept", "alive")], keys_of(c))
 
 
-@scenario("an incomplete former copy does not hide a replica that has the corrupt batch", long=True)
+@scenario("a batch of a former copy replaces one that compaction has emptied", long=True)
 def _():
     c = Cluster(start=False, log_cleaner_backoff_ms=50)
     c[2].keys["log.cleaner.enable"] = "false"
@@ -313,19 +314,17 @@ def _():
     until(are_compacted, "no compaction")
     for node in (3, 1):
         c[node].stop()
-    step("the leader's emptied first batch is corrupt, and broker 3 has only that one")
+    step("the leader's emptied first batch is corrupt")
     with open(c[1].segments("t")[0], "r+b") as f:
         f.seek(27)  # the first byte of a timestamp, which does not depend on the date
         f.write(b"\xa5")
-    os.truncate(c[3].segments("t")[0], content(c[3]).index(b"alive"))
     make_former_copy(c[2])
     c[1].start()
     c[2].start()
-    c[2].says("cannot copy a partition")
-    c[3].start()
     c[1].says("repaired damage with the batches of another replica")
+    c[3].start()
     c.settled("t")
-    same([("kept", "alive")], keys_of(c))
+    until(lambda: keys_of(c) == [("kept", "alive")], "the outdated value stays")
 
 
 def stop_with_a_gap():
@@ -335,7 +334,6 @@ def stop_with_a_gap():
              min_cleanable_dirty_ratio=0.01, min_insync_replicas=1)
     for key, value in [("a", "first"), ("b", "outdated"), ("b", "alive"), ("c", "last")]:
         c.write("t", [value], key=key)
-        time.sleep(0.002)  # a repair tells batches apart by their CRCs and timestamps
 
     def are_compacted():
         c.write("t", ["x" * 10000], key="filler")
@@ -390,7 +388,7 @@ def _():
     assert "repaired damage" not in c[1].log()
 
 
-@scenario("the last unconfirmed copy is taken, but not while a replica is down", long=True)
+@scenario("the last batch of a former copy is taken, because its entry confirms it", long=True)
 def _():
     c = stop_with_a_gap()
     step("broker 2 has lost what follows the batch that the leader and broker 3 have lost")
@@ -400,13 +398,12 @@ def _():
         overwrite(node, "alive", -68, 30)
     c[1].start()
     c[2].start()
-    c[2].says("cannot copy a partition")
+    c[1].says("repaired damage with the batches of another replica")
     c[3].start()
     has_all_records(c)
-    c[1].says("cannot confirm the offsets of the last remaining copy")
 
 
-@scenario("the last unconfirmed copy is taken before its offsets are given up", long=True)
+@scenario("batches that equal their entries are taken, although a tombstone was dropped", long=True)
 def _():
     def are_compacted():
         c.write("t", ["x" * 10000], key="filler")
@@ -418,7 +415,7 @@ def _():
     alive = "alive".ljust(10000, ".")
     for key, value in [("a", "first"), ("b", "outdated"), ("b", alive), ("c", "x" * 10000)]:
         c.write("t", [value], key=key)
-    c.write("t", [None], key="deleted")  # so the batches are mixed only on the operator's order
+    c.write("t", [None], key="deleted")
     until(are_compacted, "no compaction")
     for node in (2, 1):
         c[node].stop()
@@ -428,8 +425,7 @@ def _():
     os.truncate(c[1].segments("t")[0], 0)
     c[1].start()
     c[2].start()
-    is_named(c, "deleted keys could come back")
-    c.rollway("topic", "give-up", "t", "-p", 0, "--offsets", "0-2", "--yes")
+    c[1].says("repaired damage with the batches of another replica")
     same([(0, "a"), (2, "b"), (3, "c")], [(r.offset, r.key) for r in c.read("t")][:3])
 
 

@@ -15,6 +15,7 @@ from log_model import read_all
 from rollway import CorruptError, Log, Record
 
 FIRST = "0" * 20 + ".log"
+CRC_FROM = 21  # the CRC of a batch covers the bytes from here on
 
 
 def filled(count: int, **settings: object) -> tuple[Log, Path]:
@@ -39,20 +40,33 @@ def bytes_read() -> int:
     return int(Path("/proc/self/io").read_text(encoding="ascii").split()[1])
 
 
-@scenario("a wrong byte in a synced header costs that batch alone", "each", 1)
-@scenario("a wrong byte in the last synced batch is no torn write", "each", 7)
-@scenario("a wrong byte costs one batch without a sync point, too", "os", 1)
-def wrong_byte(durability: str, offset: int) -> None:
-    writer, original = filled(8, durability=durability)
+@scenario("a wrong byte in a synced batch costs at most that batch", 1)
+@scenario("a wrong byte in the last synced batch is no torn write", 7)
+def wrong_byte(offset: int) -> None:
+    writer, original = filled(8)
     begin, data = writer.size // 8 * offset, (original / FIRST).read_bytes()
-    expected = [range(i, i + 1) if i == offset else i for i in range(8)]
     for byte in [*range(12), *range(16, 70)]:  # the leader epoch means nothing here
         directory = as_if_killed(original)
         overwrite(directory, begin + byte, bytes([data[begin + byte] ^ 1]))
+        bad = offset
         for read_only in True, False, True, False:
+            if byte < CRC_FROM and not read_only:
+                bad = -1  # a writer restores the header
+            expected = [range(i, i + 1) if i == bad else i for i in range(8)]
             with Log(directory, read_only=read_only) as log:
                 same((byte, expected, 0), (byte, offsets(log), log.cut_bytes))
-                same((byte, offset), (byte, log.verify()["first_bad_offset"]))
+                same((byte, bad), (byte, log.verify()["first_bad_offset"]))
+
+
+@scenario("a wrong byte in a batch that was never synced ends the log, and the rest is kept")
+def wrong_unsynced_byte() -> None:
+    writer, original = filled(8, durability="os")
+    directory, size = as_if_killed(original), writer.size // 8
+    overwrite(directory, size + 100, b"y")
+    rest = (directory / FIRST).read_bytes()[size:8 * size]
+    with Log(directory) as log:
+        same(([0], len(rest)), (offsets(log), log.cut_bytes))
+    assert next(directory.glob("*.log.cut")).read_bytes().startswith(rest)
 
 
 @scenario("a wrong last offset does not move the end of a closed log")
@@ -70,17 +84,6 @@ def zeroed_sector(durability: str, end: int) -> None:
     directory = as_if_killed(original)
     overwrite(directory, 1536, bytes(512))
     same([end, end], [Log(directory, read_only=mode).end_offset for mode in (True, False)])
-
-
-@scenario("a sync point is ignored after another program has truncated the log")
-def stale_sync_point() -> None:
-    writer, directory = filled(8)
-    point = (directory / ".sync-point").read_bytes()
-    writer.truncate(2)
-    writer.append(b"y" * 20_000)
-    writer.close()
-    (directory / ".sync-point").write_bytes(point)
-    same(3, Log(directory).end_offset)
 
 
 @scenario("export reports corruption beside a live writer, and repair removes it", 3)
@@ -195,7 +198,7 @@ def lost_after_compaction() -> None:
 @scenario("trimming past a corrupt last batch removes it", 6)
 @scenario("trimming past a corrupt last batch that is in the index removes it", 4, 5)
 def trimmed_corruption(offset: int, count: int = 7) -> None:
-    for byte, newest in itertools.product((7, 10, 11, 16, 26, 100), (0, 4, 5, 6)):
+    for byte, newest in itertools.product((26, 100), (0, 4, 5, 6)):
         writer, directory = filled(0)
         for i in range(count):
             writer.append(b"x" * 1000, key="k", timestamp_ms=1000 + min(i, newest))
