@@ -217,6 +217,7 @@ def _():
     same((numbered("a", 5), -1), (values(new.read("t")), position(new)))
     new.delete("t")
     mirror.reaches("t", 9)
+    mirror.until(lambda: new.start_of("t") == 4, "the log start does not follow")
     same(shown(old), shown(new))
     mirror.stop()
 
