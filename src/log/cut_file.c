@@ -72,8 +72,7 @@ int rw_log_keep_cut(struct rw_log *log, int64_t offset, struct rw_file *file, ui
     log->bytes_to_restore += end - from;
     /* The metadata log knows its synced end exactly. A batch may end with a few zeros. */
     end = to - end < RW_BATCH_HEADER_SIZE ? to : end + RW_BATCH_HEADER_SIZE;
-    return rw_log_is_metadata(log) ? RW_OK
-                                   : add_to_cut(log, offset, (struct piece){file, from, end, {0}});
+    return log->is_metadata ? RW_OK : add_to_cut(log, offset, (struct piece){file, from, end, {0}});
 }
 
 int rw_log_keep_cut_batch(struct rw_log *log, struct rw_slice batch)

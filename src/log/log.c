@@ -141,6 +141,7 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     log->no_cut = args->no_cut;
     log->is_replica = args->is_replica;
     log->resumes = args->resumes;
+    log->is_metadata = !args->resumes && config->keep_reserved;
     log->is_served = (args->resumes || args->is_replica) && !args->read_only;
     log->snapshot_at = -1;
     log->agreeing = log->agreed = -1;

@@ -250,7 +250,7 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     if (ret_range->n < first)
         return RW_OK;
     /* Without gaps, a reader can tell a corrupt offset itself. Raft depends on every epoch. */
-    if (rw_log_is_metadata(log) || (!checks && !log->contiguous))
+    if (log->is_metadata || (!checks && !log->contiguous))
         rc = rw_log_check_headers(log, s, size, next, ret_range);
     return rc || !checks ? rc : rw_log_check_range(log, s, size, next, ret_range);
 }

@@ -151,7 +151,7 @@ int rw_log_write_epochs(struct rw_log *log, bool durably)
     struct rw_buf text = {0};
     struct rw_path path;
     rw_log_lock(log);
-    durably |= log->manifest.indexed_from > 0 || rw_log_is_metadata(log);
+    durably |= log->manifest.indexed_from > 0 || log->is_metadata;
     const bool is_due = log->epochs.dirty || (durably && log->are_epochs_unsynced);
     if (is_due)
         rw_epochs_format(&log->epochs, &text);

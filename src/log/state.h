@@ -75,6 +75,7 @@ struct rw_log {
     atomic_bool contiguous; /* no gaps between offsets: the mark is there. The writer's to set */
     /* See cut_file.h. */
     _Atomic enum rw_cuts cuts;
+    bool is_metadata;   /* it keeps a reserve like the coordinators' logs, but no resume point */
     bool has_older_cut; /* the files have more than what this open has cut */
     uint64_t bytes_at_open, bytes_to_restore;
 
@@ -151,12 +152,6 @@ static inline void rw_log_lock(struct rw_log *log)
 static inline void rw_log_unlock(struct rw_log *log)
 {
     log->env->sync->unlock(log->env->sync, log->mutex);
-}
-
-/* Like the coordinators' logs it keeps a reserve, but it has no resume point. */
-static inline bool rw_log_is_metadata(const struct rw_log *log)
-{
-    return !log->resumes && log->config.keep_reserved;
 }
 
 static inline struct rw_segment *rw_log_active(const struct rw_log *log)

@@ -136,7 +136,7 @@ static int report_adoption(struct rw_walk *w)
            w->scan.batch.base_offset);
     if (atomic_exchange(&w->log->has_adopted, true) || !w->log->is_replica)
         return RW_OK;
-    if (!rw_log_is_metadata(w->log)) /* a voter keeps that in its quorum state */
+    if (!w->log->is_metadata) /* a voter keeps that in its quorum state */
         rw_log_set_short(w->log, true);
     return rw_log_demand_copy(w->log);
 }

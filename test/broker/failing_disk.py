@@ -206,6 +206,7 @@ def _():
     is_well(b)
     b.says("records restored from the journal")
     same(written, values(b.read("t")))
+    same([], glob.glob(b.data + "/t-0.*-stray"), "what is set aside")
     until(lambda: not glob.glob(b.data + "/rollway-journal-*"), "the journal stays")
 
 

@@ -110,6 +110,13 @@ static void delete_expired(const struct rw_partition *p)
 /* A log is not short if the journal had all that its segments have lost. It is short if entries
  * remain beyond its end, because the journal takes a batch only after all earlier ones. That is
  * stored at once, before the journal is deleted. */
+int rw_partition_settle_cuts(const struct rw_partition *p)
+{
+    const int rc = rw_log_remove_restored_cut(p->work.log);
+    /* No other replica can tell whether what was cut had been acknowledged. */
+    return rc || p->found.has_replicas ? rc : rw_log_quarantine_cuts(p->work.log);
+}
+
 static int replay_journal(struct rw_partition *p)
 {
     struct rw_journal_recovery *journal = p->shard->broker->store->journal_recovery;
@@ -196,11 +203,8 @@ static void try_open(struct rw_partition *p)
      * before; it must be durable before anybody is told where the log ends. */
     if (p->work.code == RW_OK && rw_log_durable(p->work.log) < rw_log_end(p->work.log))
         p->work.code = rw_log_flush_now(p->work.log, NULL);
-    if (p->work.code == RW_OK)
-        p->work.code = rw_log_remove_restored_cut(p->work.log);
-    /* No other replica can tell whether what was cut had been acknowledged. */
-    if (p->work.code == RW_OK && !p->found.has_replicas)
-        p->work.code = rw_log_quarantine_cuts(p->work.log);
+    if (p->work.code == RW_OK && !p->part.offline) /* reopen.c has yet to read the journal */
+        p->work.code = rw_partition_settle_cuts(p);
     if (p->work.code == RW_OK && p->journal.needs_restore) {
         p->journal.needs_restore = false;
         rw_journal_recovery_release(store->journal_recovery);

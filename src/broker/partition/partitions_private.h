@@ -136,6 +136,8 @@ void rw_partitions_retry_open(struct rw_partitions *ps, size_t most);
 void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us);
 /* Opens p->work.log, or sets p->work.code. */
 void rw_partition_open_work(struct rw_job *job);
+/* On a worker, after the journal was replayed: removes or quarantines what recovery has cut. */
+RW_MUST int rw_partition_settle_cuts(const struct rw_partition *p);
 void rw_partition_begin_cut(struct rw_partition *p);
 void rw_partition_begin_prune(struct rw_partition *p);
 /* Nothing refers to it any more. (partitions.c) */

@@ -169,6 +169,8 @@ void rw_reopen_open_work(struct rw_job *job)
     if (p->work.code)
         return;
     int rc = rw_log_end(log) < p->reopen.end ? restore_from_journal(p) : RW_OK;
+    if (rc == RW_OK)
+        rc = rw_partition_settle_cuts(p);
     const int deleted = rc == RW_OK || rc == RW_E_AGAIN ? rw_journal_delete_saved(p) : RW_OK;
     rc = deleted ? deleted : rc;
     if (rc == RW_OK && rw_log_end(log) >= p->reopen.shown)
