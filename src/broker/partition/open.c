@@ -107,9 +107,6 @@ static void delete_expired(const struct rw_partition *p)
                 rw_kv_code("result", rc));
 }
 
-/* A log is not short if the journal had all that its segments have lost. It is short if entries
- * remain beyond its end, because the journal takes a batch only after all earlier ones. That is
- * stored at once, before the journal is deleted. */
 int rw_partition_settle_cuts(const struct rw_partition *p)
 {
     const int rc = rw_log_remove_restored_cut(p->work.log);
@@ -117,6 +114,9 @@ int rw_partition_settle_cuts(const struct rw_partition *p)
     return rc || p->found.has_replicas ? rc : rw_log_quarantine_cuts(p->work.log);
 }
 
+/* A log is not short if the journal had all that its segments have lost. It is short if entries
+ * remain beyond its end, because the journal takes a batch only after all earlier ones. That is
+ * stored at once, before the journal is deleted. */
 static int replay_journal(struct rw_partition *p)
 {
     struct rw_journal_recovery *journal = p->shard->broker->store->journal_recovery;
