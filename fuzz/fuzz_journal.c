@@ -1,7 +1,7 @@
 /* A journal file with any content: loading never fails, and restoring leaves a log that opens. */
 #include "broker/partition/journal_file.h"
 #include "fuzz.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "sim/env.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -11,7 +11,7 @@
 #include "batch/batch.h"
 #include "fuzz.h"
 #include "log/compact/compact.h"
-#include "log/repair.h"
+#include "log/repair/repair.h"
 #include "sim/env.h"
 
 #define DIR "/t-0"

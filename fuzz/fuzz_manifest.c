@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "log/manifest.h"
+#include "log/format/manifest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,6 +1,6 @@
 /* A .txnindex file: what decodes can be searched, and survives being written again. */
 #include "fuzz.h"
-#include "log/txn_index.h"
+#include "log/format/txn_index.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "sim/cluster/node.h"
 
 enum { TXNS_MAX = 1 << 14, PRODUCER_IDS_MAX = 1 << 12, BUCKETS = 256 };

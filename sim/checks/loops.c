@@ -4,8 +4,8 @@
  * disk: the roll of a log that has damage at its end, the cut after a write that has failed, and
  * the restoration of a corrupt header.
  */
-#include "log/gather.h"
-#include "log/state.h"
+#include "log/write/gather.h"
+#include "log/handle.h"
 #include "sim/cluster/node.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */

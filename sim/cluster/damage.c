@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include "base/assert.h"
 #include "batch/batch.h"
-#include "log/entry.h"
-#include "log/path.h"
+#include "log/format/entry.h"
+#include "log/format/path.h"
 #include "sim/checks/history.h"
 #include "sim/cluster/decay.h"
 

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "batch/batch.h"
 #include "broker/controller/controller_private.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "sim/checks/quorum.h"
 #include "sim/cluster/damage.h"
 #include "sim/cluster/outage.h"

@@ -8,8 +8,8 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 
 int rw_backup_copy_init(struct rw_backup_copy *c, const struct rw_env *env)
 {

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "backup/files.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 #define RW_GENERATIONS_FOLDER      "generations"
 #define RW_GENERATIONS_DATA_FOLDER "data"

@@ -14,9 +14,9 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
-#include "log/identity.h"
-#include "log/path.h"
-#include "log/reader_name.h"
+#include "log/datadir/identity.h"
+#include "log/format/path.h"
+#include "log/format/reader_name.h"
 
 #define HEAD     "rollway-backup "
 #define VERSION  "2\n"

@@ -29,7 +29,7 @@
 #include "base/buf.h"
 #include "base/code.h"
 #include "base/uuid.h"
-#include "log/inventory.h"
+#include "log/datadir/inventory.h"
 
 #define RW_BACKUP_MANIFEST     "rollway-backup.manifest"
 #define RW_BACKUP_USERS        "scram-users"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include "backup/files.h"
 #include "base/crc32c.h"
-#include "log/identity.h"
-#include "log/path.h"
+#include "log/datadir/identity.h"
+#include "log/format/path.h"
 #include "metalog/stored_quorum.h"
 
 static void load_or_clear(const struct rw_backup_copy *c, const char *dir, const char *name,

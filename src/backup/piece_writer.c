@@ -6,7 +6,7 @@
 #include "backup/piece_reader.h"
 #include "base/assert.h"
 #include "base/order.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { SMALL_PIECES_MAX = 32, SMALL_BYTES = 4 << 20 };
 

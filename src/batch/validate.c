@@ -5,7 +5,7 @@
  * fields that the broker may correct. Nothing is changed in the batch unless everything is fine.
  * Invariant: after RW_OK the batch iterates without error, its offsets are contiguous (when it
  * comes from a client), and its max_timestamp is true, so that the time index built from it is. Not
- * here: leader epochs, sequences and transactions (log/producers.c); converting compression.
+ * here: leader epochs, sequences and transactions (log/format/producers.c); converting compression.
  */
 #include "batch/batch.h"
 

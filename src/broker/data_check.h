@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/config.h"
-#include "log/identity.h"
+#include "log/datadir/identity.h"
 
 /* cluster.id is set, and also applies to a directory that already has an identity. */
 bool rw_data_check_demands_id(const struct rw_config *config);

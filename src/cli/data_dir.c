@@ -4,9 +4,9 @@
 #include <dirent.h>
 #include <sys/stat.h>
 #include "base/mem.h"
-#include "log/checkpoint.h"
-#include "log/inventory.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/inventory.h"
+#include "log/format/path.h"
 
 void rw_data_dir_mark(const struct rw_env *env, const char *dir, bool is_controller)
 {

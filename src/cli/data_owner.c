@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "log/path.h"
+#include "log/format/path.h"
 
 static bool is_denied(const char *path, struct stat *ret_status)
 {

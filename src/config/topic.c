@@ -12,7 +12,7 @@
 #include "config/config_private.h"
 #include "config/inherited.h"
 #include "log/log.h"
-#include "log/scan.h"
+#include "log/segment/scan.h"
 #include "meta/restoring.h"
 
 static const struct rw_pair *find_own(const struct rw_config_key *key, const struct rw_pair *own,

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "log/reader_name.h"
+#include "log/format/reader_name.h"
 
 #define GENERATION_NAME ".truncations"
 

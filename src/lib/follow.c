@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/order.h"
-#include "log/refresh.h"
+#include "log/follow/refresh.h"
 
 enum {
     POLL_US = 10 * 1000,   /* polling takes in a busy writer's records in groups */

@@ -13,9 +13,9 @@
 #include "batch/batch.h"
 #include "batch/plain.h"
 #include "env/env.h"
-#include "log/inventory.h"
+#include "log/datadir/inventory.h"
 #include "log/log.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "rollway/log.h"
 
 /* One name for an internal code and its public twin: the numbers are the same. */

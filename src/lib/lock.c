@@ -11,8 +11,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "log/checkpoint.h"
-#include "log/dir_lock.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/dir_lock.h"
 #include "os/inherited.h"
 
 static pthread_mutex_t writers_mutex = PTHREAD_MUTEX_INITIALIZER;

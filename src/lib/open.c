@@ -5,11 +5,11 @@
 
 #include "base/mem.h"
 #include "base/order.h"
-#include "log/checkpoint.h"
-#include "log/journal.h"
-#include "log/close_mark.h"
-#include "log/path.h"
-#include "log/scan.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/journal.h"
+#include "log/format/close_mark.h"
+#include "log/format/path.h"
+#include "log/segment/scan.h"
 #include "os/os.h"
 
 static int64_t or_default(int64_t v, int64_t fallback)

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "os/os.h"
 
 static bool is_data_dir(const struct rw_env *env, const char *dir)

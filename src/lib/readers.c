@@ -9,8 +9,8 @@
 
 #include "base/order.h"
 #include "lib/reader_file.h"
-#include "log/checkpoint.h"
-#include "log/reader_name.h"
+#include "log/format/checkpoint.h"
+#include "log/format/reader_name.h"
 
 enum { LOCK_TIMEOUT_MS = 60000 };
 

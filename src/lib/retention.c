@@ -1,8 +1,8 @@
-/* Deletes old records: trimming and retention. log/retain.c decides which segments are deleted. */
+/* Deletes old records: trimming and retention. log/retention/retain.c decides which segments are deleted. */
 #include "lib/lib.h"
 
 #include "base/order.h"
-#include "log/trimmed.h"
+#include "log/retention/trimmed.h"
 
 int rollway_configure_retention(struct rollway_log *log)
 {

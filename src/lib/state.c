@@ -20,9 +20,9 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "log/checkpoint.h"
-#include "log/close_mark.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/close_mark.h"
+#include "log/format/path.h"
 
 /* ---- checkpoints ---- */
 

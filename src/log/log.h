@@ -180,7 +180,7 @@ uint64_t rw_log_bytes(const struct rw_log *log);
  * zeros. */
 uint64_t rw_log_cut_bytes(const struct rw_log *log);
 size_t rw_log_segments(const struct rw_log *log);
-/* Of a read-only log: segment i's file. It opens on demand, so may be gone (log/file_cache.h). */
+/* Of a read-only log: segment i's file. It opens on demand, so may be gone (log/segment/file_cache.h). */
 struct rw_file *rw_log_segment_file(const struct rw_log *log, size_t i, int64_t *ret_base);
 int32_t rw_log_latest_epoch(const struct rw_log *log); /* -1 when none */
 /* [W] Its partition has got other replicas since it was opened. */

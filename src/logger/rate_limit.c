@@ -9,7 +9,7 @@
 
 #include <string.h>
 #include "base/units.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "logger/engine.h"
 #include "logger/site.h"
 #include "os/ticks.h"

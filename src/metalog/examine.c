@@ -17,10 +17,10 @@
 #include "metalog/snapshot_file.h"
 #include "metalog/stored_log.h"
 #include "metalog/wrong_bit.h"
-#include "log/checkpoint.h"
-#include "log/entry.h"
-#include "log/epochs.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/entry.h"
+#include "log/format/epochs.h"
+#include "log/format/path.h"
 
 struct walk {
     const struct rw_env *env;

@@ -11,8 +11,8 @@
 #include "metalog/control.h"
 #include "metalog/reserve.h"
 #include "metalog/snapshot_file.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 
 #define RESERVE     (1u << 20)
 #define BATCH_BYTES (1u << 20) /* of a snapshot */

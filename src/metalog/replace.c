@@ -9,9 +9,9 @@
 #include "metalog/metalog.h"
 #include "metalog/snapshot_file.h"
 #include "metalog/stored_log.h"
-#include "log/checkpoint.h"
-#include "log/entry.h"
-#include "log/epochs.h"
+#include "log/format/checkpoint.h"
+#include "log/format/entry.h"
+#include "log/format/epochs.h"
 
 struct places {
     struct rw_path log, next, old;

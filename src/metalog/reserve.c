@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 #include "base/order.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { FILES = 8, FILE_BYTES_MAX = 1 << 20, FILES_PER_DISK = 512 };
 

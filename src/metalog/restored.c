@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "config/ownership.h"
 #include "cold/survey.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "meta/rollback.h"
 #include "meta/tiering.h"
 

@@ -6,7 +6,7 @@
 #include "base/units.h"
 #include "batch/batch.h"
 #include "metalog/control.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 
 #define SUFFIX ".checkpoint"
 

@@ -4,7 +4,7 @@
 #include "base/arena.h"
 #include "base/slice.h"
 #include "env/env.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "quorum/outline.h"
 
 RW_MUST int rw_snapshot_path(const char *dir, struct rw_raft_mark id, struct rw_path *ret_path);

@@ -7,8 +7,8 @@
 #include <string.h>
 #include "base/crc32c.h"
 #include "base/json_scan.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "metalog/reserve.h"
 
 #define NAME "quorum-state"

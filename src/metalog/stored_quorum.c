@@ -2,7 +2,7 @@
 #include "metalog/stored_quorum.h"
 
 #include "metalog/control.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 bool rw_stored_quorum_names_others(struct rw_slice batches)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "metalog/metalog.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "meta/replay.h"
 
 #define TRIES_MAX 10 /* a running broker may replace the snapshot while it is read */

@@ -9,8 +9,8 @@
 #include "metalog/snapshot_file.h"
 #include "metalog/stored_log.h"
 #include "metalog/stored_quorum.h"
-#include "log/checkpoint.h"
-#include "log/dir.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/dir.h"
 #include "meta/rollback.h"
 #include "meta/salvage.h"
 

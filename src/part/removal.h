@@ -25,7 +25,7 @@ enum rw_cut_reason {
 enum rw_cut_keeps {
     RW_KEEPS_NOTHING,
     RW_KEEPS_A_COPY,      /* in a directory *-stray, for the operator */
-    RW_KEEPS_FORMER_COPY, /* the whole log, until the new one is whole: log/reopen.h */
+    RW_KEEPS_FORMER_COPY, /* the whole log, until the new one is whole: log/repair/reopen.h */
     RW_KEEPS_ALL
 };
 

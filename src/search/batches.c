@@ -5,7 +5,7 @@
 #include "base/varint.h"
 #include "batch/stream.h"
 #include "line/wrapped_header.h"
-#include "log/damage.h"
+#include "log/state/damage.h"
 #include "search/decoding.h"
 #include "search/fetched.h"
 

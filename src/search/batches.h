@@ -2,7 +2,7 @@
  * the log's [R] functions only. */
 #pragma once
 
-#include "log/txn.h"
+#include "log/write/txn.h"
 #include "search/cache.h"
 
 /* One partition, for as long as a job works on it. */
@@ -72,7 +72,7 @@ int rw_batches_next_stored(struct rw_batches *r);
 struct rw_slice rw_batches_stored(const struct rw_batches *r);
 /* It has records, and they are neither markers nor aborted. */
 bool rw_batches_is_committed(const struct rw_batches *r);
-/* That batch is transactional, and corruption may have hidden its marker (log/damage.h). */
+/* That batch is transactional, and corruption may have hidden its marker (log/state/damage.h). */
 bool rw_batches_is_in_doubt(const struct rw_batches *r);
 /* Checks, decompresses and decodes that batch. A damaged one is counted and has no records. After
  * RW_E_AGAIN (decoding.h) all below `at` is done, and the reader needs a seek. */

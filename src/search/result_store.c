@@ -12,7 +12,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/version.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "search/pack.h"
 
 #define FILE_NAME ".rollway-search-cache"

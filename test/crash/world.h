@@ -7,8 +7,8 @@
 
 #include <stdbool.h>
 #include "base/buf.h"
-#include "log/dir.h"
-#include "log/summary.h"
+#include "log/datadir/dir.h"
+#include "log/datadir/summary.h"
 #include "sim/env.h"
 
 #define WORLD_PRODUCERS 3

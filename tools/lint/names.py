@@ -15,7 +15,7 @@ GENERATED = ["src/wire/" + name for name in
 
 
 def path_endings(paths: list[str]) -> set[str]:
-    """Each way to name these files: log/read.c and read.c for src/log/read.c."""
+    """Each way to name these files: log/open.c and open.c for src/log/open.c."""
     return {path.split("/", n)[-1] for path in paths for n in range(path.count("/") + 1)}
 
 

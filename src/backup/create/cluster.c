@@ -7,7 +7,7 @@
 
 #include "backup/schemas/stored.h"
 #include "base/map.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "metalog/metalog.h"
 
 enum { RECORDS_PER_BATCH = 1000 };

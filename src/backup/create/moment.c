@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "log/scan.h"
+#include "log/segment/scan.h"
 #include "wire/messages.h"
 
 enum { ONGOING = 1, PREPARE_COMMIT, PREPARE_ABORT }; /* as stored */

@@ -3,7 +3,7 @@
 #include "backup/create/cluster.h"
 
 #include "backup/ask.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "meta/schemas.h"
 #include "tls/seal.h"
 

@@ -4,7 +4,7 @@
 #include "broker/cold/tier.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/fan_out.h"
-#include "log/tiered.h"
+#include "log/retention/tiered.h"
 
 enum { ANSWER_BYTES = 16 << 20 }; /* partitions that come after so many are asked for again */
 

@@ -5,7 +5,7 @@
 #include "broker/api/api.h"
 #include "broker/cold/view.h"
 #include "broker/partition/fan_out.h"
-#include "log/txn.h"
+#include "log/write/txn.h"
 
 struct rw_fetch_positions {
     int64_t high_watermark, last_stable, log_start;

@@ -10,7 +10,7 @@
 #include "broker/partition/shared_start.h"
 #include "broker/replica/fitness.h"
 #include "broker/replica/throttle.h"
-#include "log/unsent.h"
+#include "log/read/unsent.h"
 #include "meta/apache.h"
 
 /* Of one leg. Each costs a descriptor, and time for which the hot partitions beside it wait. */

@@ -5,9 +5,9 @@
  * read.
  */
 #include "broker/api/fetch.h"
-#include "log/damage.h"
-#include "log/file_cache.h"
-#include "log/reopen.h"
+#include "log/state/damage.h"
+#include "log/segment/file_cache.h"
+#include "log/repair/reopen.h"
 
 struct repair_fetch {
     struct rw_fan_item base;

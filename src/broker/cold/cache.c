@@ -7,7 +7,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/order.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum {
     PAGE_BYTES = 4096,

@@ -6,7 +6,7 @@
 #include "batch/batch.h"
 #include "config/config.h"
 #include "cold/block.h"
-#include "log/txn_index.h"
+#include "log/format/txn_index.h"
 
 enum {
     SMALL_OBJECT_BYTES = 2 << 20,

@@ -2,7 +2,7 @@
 #include "broker/cold/named_schemas.h"
 
 #include "broker/registry/schemas.h"
-#include "log/scan.h"
+#include "log/segment/scan.h"
 
 enum { RANGE_BYTES = 4 << 20, SCAN_BYTES = 64 << 10 };
 

@@ -16,8 +16,8 @@
 #include "broker/health/troubles.h"
 #include "broker/metadata/view.h"
 #include "cold/notes.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 
 #define NOTE_PREFIX "rollway-cold-"
 #define NOTE_SUFFIX ".purge"

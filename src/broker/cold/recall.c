@@ -2,7 +2,7 @@
  * A replica that has lost its producer snapshots makes the first one again from the
  * batches in the bucket. It reads those that a client may still repeat, block by block through the
  * cache, beside the tier's other actions. Meanwhile its log holds back the batches that it cannot
- * judge (log/tiered.h), for no longer than a client would repeat one.
+ * judge (log/retention/tiered.h), for no longer than a client would repeat one.
  */
 #include "broker/cold/tier_private.h"
 
@@ -12,7 +12,7 @@
 #include "broker/cold/loads.h"
 #include "broker/cold/view.h"
 #include "broker/partition/troubles.h"
-#include "log/producers.h"
+#include "log/format/producers.h"
 
 enum { POLL_US = 10000, REPORT_AFTER_US = 2000000, LOG_BYTES_MAX = 1 << 30 };
 

@@ -8,9 +8,9 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "broker/partition/shared_start.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
-#include "log/tiered.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
+#include "log/retention/tiered.h"
 
 enum { APPENDS_FROM_ROWS = 16 }; /* fewer fit into one page */
 

@@ -5,7 +5,7 @@
 #include "broker/health/backlog.h"
 #include "cold/survey.h"
 #include "cold/tiering.h"
-#include "log/tiered.h"
+#include "log/retention/tiered.h"
 
 struct rw_cold_ask;
 struct rw_cold_catalog;

@@ -24,8 +24,8 @@
 #include "broker/search/hooks.h"
 #include "cold/budget.h"
 #include "env/store.h"
-#include "log/damage.h"
-#include "log/scrub.h"
+#include "log/state/damage.h"
+#include "log/repair/scrub.h"
 #include "meta/log_topics.h"
 #include "search/index/of_object.h"
 

@@ -3,7 +3,7 @@
 
 #include "broker/cold/cache.h"
 #include "cold/rows.h"
-#include "log/txn_index.h"
+#include "log/format/txn_index.h"
 
 struct rw_log;
 struct rw_log_range;

@@ -16,7 +16,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
-#include "log/unsent.h"
+#include "log/read/unsent.h"
 
 /* One connection may not keep a turn for ever, however fast its peer reads. */
 #define TURN_BYTES (4u << 20)

@@ -16,8 +16,8 @@
 #include "base/crc32c.h"
 #include "base/units.h"
 #include "broker/controller_link/uplink.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 
 #define NAME "rollway-founding"
 

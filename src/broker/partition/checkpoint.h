@@ -3,7 +3,7 @@
 
 #include "broker/partition/partitions.h"
 #include "broker/partition/summaries.h"
-#include "log/dir.h"
+#include "log/datadir/dir.h"
 
 enum { RW_CHECKPOINTS = 3 }; /* files; enum rw_checkpoint */
 

@@ -9,9 +9,9 @@
 #include "broker/metadata/view.h"
 #include "broker/partition/partitions_private.h"
 #include "cold/survey.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
-#include "log/tiered.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
+#include "log/retention/tiered.h"
 #include "meta/levels.h"
 
 /* ---- rows ---- */

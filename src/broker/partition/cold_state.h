@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include "log/manifest.h"
+#include "log/format/manifest.h"
 
 struct rw_cold_rows;
 struct rw_cold_seed;

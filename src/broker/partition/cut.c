@@ -10,10 +10,10 @@
 #include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
-#include "log/damage.h"
-#include "log/reopen.h"
-#include "log/splice.h"
-#include "log/tiered.h"
+#include "log/state/damage.h"
+#include "log/repair/reopen.h"
+#include "log/repair/splice.h"
+#include "log/retention/tiered.h"
 
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut)
 {

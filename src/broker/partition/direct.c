@@ -1,5 +1,5 @@
 /*
- * Runs a follower's large appends past the page cache (log/direct.h): nobody will read them soon,
+ * Runs a follower's large appends past the page cache (log/write/direct.h): nobody will read them soon,
  * and new pages cost more processor time than all else.
  *
  * Invariant: while p->direct is set the partition is held, does not serve as a leader, and its log
@@ -10,7 +10,7 @@
 
 #include "base/mem.h"
 #include "broker/metadata/view.h"
-#include "log/direct.h"
+#include "log/write/direct.h"
 #include "meta/log_topics.h"
 
 struct rw_direct {

@@ -1,6 +1,6 @@
 /*
  * Disk pressure of a shard: measures the free space of the data disk in a job (a network file
- * system may hang), asks log/pressure.c what follows, and acts: retention at once, slower
+ * system may hang), asks log/datadir/pressure.c what follows, and acts: retention at once, slower
  * producers, and refusing appends before the disk is full. Each shard measures for itself, so that
  * nothing is shared.
  */

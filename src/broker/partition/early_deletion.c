@@ -20,7 +20,7 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/partitions_private.h"
 #include "broker/partition/shared_start.h"
-#include "log/oldest.h"
+#include "log/retention/oldest.h"
 
 #define KEY "rollway.pressure.retention.ms"
 

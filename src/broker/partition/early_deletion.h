@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/partition/partitions.h"
-#include "log/shortfall.h"
+#include "log/datadir/shortfall.h"
 
 /* Shard 0's; all zero at first. */
 struct rw_early_deletion {

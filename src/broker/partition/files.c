@@ -10,11 +10,11 @@
 
 #include "base/order.h"
 #include "config/threads.h"
-#include "log/tiered.h"
+#include "log/retention/tiered.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
-#include "log/reopen.h"
-#include "log/write_again.h"
+#include "log/repair/reopen.h"
+#include "log/repair/write_again.h"
 
 #define WIDE_TOPIC       32 /* partitions */
 #define TELL_US          (60 * 1000000ll)

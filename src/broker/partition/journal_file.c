@@ -3,11 +3,11 @@
 
 #include <stdatomic.h>
 #include "base/mem.h"
-#include "log/cut_file.h"
-#include "log/damage.h"
-#include "log/journal.h"
-#include "log/reopen.h"
-#include "log/scrub.h"
+#include "log/state/cut_file.h"
+#include "log/state/damage.h"
+#include "log/datadir/journal.h"
+#include "log/repair/reopen.h"
+#include "log/repair/scrub.h"
 
 enum { READ_BYTES = 256 << 10, ZEROS_MIN = 4 << 10, ZEROS_MAX = 256 << 10 };
 

@@ -1,6 +1,6 @@
 /*
  * The files of the journal (journal.h): writing entries, and putting them back into their logs
- * after a crash. Blocking code. log/journal.h has the format, and reads them.
+ * after a crash. Blocking code. log/datadir/journal.h has the format, and reads them.
  *
  * An entry's checksum depends on the id in its file's name. So a new name erases all entries, and
  * the file keeps its blocks: overwriting them needs no sync of the file system's own metadata.
@@ -67,7 +67,7 @@ int64_t rw_journal_recovery_start(const struct rw_journal_recovery *r, struct rw
 /* Appends the batches that the log has lost. Flush the log before releasing its hold. */
 RW_MUST int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                         int32_t partition);
-/* Overwrites corrupt batches with those of the journal. *log: as in log/reopen.h. */
+/* Overwrites corrupt batches with those of the journal. *log: as in log/repair/reopen.h. */
 RW_MUST int rw_journal_recovery_fill(const struct rw_journal_recovery *r, struct rw_log **log,
                                      int32_t partition);
 /* The offset behind the last entry of this log; 0 if it has none. */

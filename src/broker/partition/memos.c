@@ -1,11 +1,11 @@
 /*
- * Keeps a log's in-memory producer state (log/producers_memo.h) while the log is closed or a job
+ * Keeps a log's in-memory producer state (log/write/producers_memo.h) while the log is closed or a job
  * has it. Only partitions with transactions have any, so the memos are in a map of the shard.
  */
 #include "broker/partition/partitions_private.h"
 
 #include "base/mem.h"
-#include "log/producers_memo.h"
+#include "log/write/producers_memo.h"
 
 struct entry {
     const struct rw_partition *partition;

@@ -2,12 +2,12 @@
 #include "broker/partition/partitions_private.h"
 
 #include "broker/partition/cold.h"
-#include "log/create.h"
-#include "log/cut_file.h"
-#include "log/damage.h"
-#include "log/judge.h"
-#include "log/reopen.h"
-#include "log/segment.h"
+#include "log/recovery/create.h"
+#include "log/state/cut_file.h"
+#include "log/state/damage.h"
+#include "log/datadir/judge.h"
+#include "log/repair/reopen.h"
+#include "log/segment/segment.h"
 #include "metalog/reserve.h"
 
 /* What the checkpoints say of this name may be about an earlier topic: its log start would delete

@@ -16,9 +16,9 @@
 #include "broker/metrics/metrics.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
-#include "log/cut_file.h"
-#include "log/damage.h"
-#include "log/tiered.h"
+#include "log/state/cut_file.h"
+#include "log/state/damage.h"
+#include "log/retention/tiered.h"
 #include "wire/error.h"
 
 static bool is_durable_policy(const struct rw_topic_config *c)

@@ -15,7 +15,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
-#include "log/splice.h"
+#include "log/repair/splice.h"
 #include "meta/decide.h"
 #include "wire/error.h"
 

@@ -12,9 +12,9 @@
 #include "broker/partition/flusher.h"
 #include "broker/partition/search_state.h"
 #include "broker/shard.h"
-#include "log/resume.h"
-#include "log/summary.h"
-#include "log/txn.h"
+#include "log/write/resume.h"
+#include "log/datadir/summary.h"
+#include "log/write/txn.h"
 #include "meta/image.h"
 #include "part/files.h"
 #include "part/part.h"
@@ -152,7 +152,7 @@ struct rw_partition {
         bool is_untried;         /* other replicas have not been asked in this leader epoch */
         bool is_awaited;         /* as a leader it serves nobody until the repair was tried */
         bool may_lack_producers; /* their batches lie in it, and a replica may have them */
-        bool has_former;         /* log/reopen.h */
+        bool has_former;         /* log/repair/reopen.h */
     } damage;
     /* replica/prefix.c: in this leader epoch, no in-sync follower has shown older records. 0 is the
      * first epoch, in which all replicas began alike. */

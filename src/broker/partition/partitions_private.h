@@ -9,7 +9,7 @@
 #include "broker/partition/partitions.h"
 #include "broker/partition/recompress.h"
 #include "broker/partition/store.h"
-#include "log/pressure.h"
+#include "log/datadir/pressure.h"
 
 /* disk_pressure.c */
 struct rw_disk_pressure {
@@ -27,7 +27,7 @@ struct rw_disk_pressure {
     int64_t measured_us; /* when the last measurement ended */
     bool refuse;
     int32_t throttle_ms;
-    int64_t shortfall;          /* log/shortfall.h */
+    int64_t shortfall;          /* log/datadir/shortfall.h */
     struct rw_disk_brake brake; /* for topics that delete early */
     int64_t deleted_bytes;      /* of this shard's logs, since the last round of early deletion */
     struct rw_early_deletion early;

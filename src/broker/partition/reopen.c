@@ -16,7 +16,7 @@
 #include "base/order.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
-#include "log/write_again.h"
+#include "log/repair/write_again.h"
 
 enum {
     FIRST_PAUSE_US = 200000,

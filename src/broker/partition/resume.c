@@ -1,5 +1,5 @@
 /*
- * Keeps the resume point (log/resume.h) of a growing log close to its end. A point is noted a
+ * Keeps the resume point (log/write/resume.h) of a growing log close to its end. A point is noted a
  * moment after it has become due, so that a burst gets one at its end and a stream ten a second.
  */
 #include "broker/partition/partitions_private.h"

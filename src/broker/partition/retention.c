@@ -18,8 +18,8 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
-#include "log/oldest.h"
-#include "log/tiered.h"
+#include "log/retention/oldest.h"
+#include "log/retention/tiered.h"
 
 #define OVERDUE_MAX 8
 

@@ -7,7 +7,7 @@
 #include "broker/partition/checkpoint.h"
 #include "broker/partition/clocks.h"
 #include "broker/partition/vitals.h"
-#include "log/tail.h"
+#include "log/read/tail.h"
 
 /* What rooms above hear of every partition, on its shard. Any member may be NULL. */
 struct rw_partition_listener {

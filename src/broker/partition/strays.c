@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "broker/health/troubles.h"
 #include "broker/partition/store.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { LOOK_EVERY_US = 2000000, NAME_SIZE = 256, DETAIL_SIZE = NAME_SIZE + 80 };
 

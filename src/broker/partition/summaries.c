@@ -9,9 +9,9 @@
 #include "base/arena.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "log/checkpoint.h"
-#include "log/inventory.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/inventory.h"
+#include "log/format/path.h"
 
 struct known {
     struct rw_summary_entry entry;

@@ -1,5 +1,5 @@
 /*
- * The summaries of all partitions' logs (log/summary.h), as the last broker on this data directory
+ * The summaries of all partitions' logs (log/datadir/summary.h), as the last broker on this data directory
  * left them: partitions whose files nobody touched since are in service without being opened, and
  * one whose directory is missing is told from one that never had any. The file is
  * rollway-partition-summaries. (summaries.c)
@@ -7,7 +7,7 @@
 #pragma once
 
 #include "env/env.h"
-#include "log/summary.h"
+#include "log/datadir/summary.h"
 
 struct rw_summaries;
 

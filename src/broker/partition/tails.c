@@ -1,5 +1,5 @@
 /*
- * Gives the memory of tails (log/tail.h) and of direct writes back to the pool when the writing
+ * Gives the memory of tails (log/read/tail.h) and of direct writes back to the pool when the writing
  * has ended. A shard that has none has no timer.
  */
 #include "broker/partition/partitions_private.h"

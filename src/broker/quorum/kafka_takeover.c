@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "metalog/metalog.h"
 #include "metalog/state_file.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "meta/kafka_only_records.h"
 #include "meta/replay.h"
 #include "meta/takeover.h"

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "config/config.h"
-#include "log/dir.h"
+#include "log/datadir/dir.h"
 
 /* RW_E_INVAL, RW_E_UNSUPPORTED with words
  * that say what is in the way and what to do; else the codes of reading. Fine for a directory that

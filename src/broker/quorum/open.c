@@ -13,8 +13,8 @@
 #include "broker/partition/store.h"
 #include "broker/quorum/quorum_private.h"
 #include "metalog/stored_log.h"
-#include "log/damage.h"
-#include "log/path.h"
+#include "log/state/damage.h"
+#include "log/format/path.h"
 #include "quorum/stored.h"
 
 /* Beyond any that the lost voters may have reached, so that who followed them notices. */

@@ -10,7 +10,7 @@
 #include "broker/quorum/request.h"
 #include "metalog/metalog.h"
 #include "metalog/state_file.h"
-#include "log/identity.h"
+#include "log/datadir/identity.h"
 #include "quorum/raft.h"
 #include "wire/messages.h"
 

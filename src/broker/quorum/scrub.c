@@ -6,7 +6,7 @@
 #include "base/order.h"
 #include "broker/health/troubles.h"
 #include "broker/quorum/quorum_private.h"
-#include "log/damage.h"
+#include "log/state/damage.h"
 #include "metalog/stored_log.h"
 
 /* The second makes it read at most 100 kB a second, on average. */

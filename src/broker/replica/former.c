@@ -1,9 +1,9 @@
-/* Deletes a replica's former copy (log/reopen.h) when the new one is whole. */
+/* Deletes a replica's former copy (log/repair/reopen.h) when the new one is whole. */
 #include "broker/replica/replicas_private.h"
 
 #include "base/mem.h"
 #include "broker/partition/shared_start.h"
-#include "log/reopen.h"
+#include "log/repair/reopen.h"
 
 struct removal {
     struct rw_partition_job job;

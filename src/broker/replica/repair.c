@@ -5,8 +5,8 @@
 #include "base/order.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/troubles.h"
-#include "log/damage.h"
-#include "log/reopen.h"
+#include "log/state/damage.h"
+#include "log/repair/reopen.h"
 
 enum { RUNNING_MAX = 4, STEP_BYTES = 16 << 20, RETRY_MIN_US = 1000000, RETRY_MAX_US = 300000000 };
 enum { NOT_TRIED = -2 }; /* no partition has this leader epoch */

@@ -12,7 +12,7 @@
 
 #include "broker/peer/peer.h"
 #include "broker/replica/replicas_private.h"
-#include "log/splice.h"
+#include "log/repair/splice.h"
 #include "serde/key_judge.h"
 
 enum { RW_REPAIR_BYTES = 8 << 20 /* in one answer */ };
@@ -79,7 +79,7 @@ struct rw_repair {
     struct rw_repair_refusal refusal;
     struct rw_repair_backup backup;
     bool is_running;
-    bool has_unread_producers; /* log/damage.h */
+    bool has_unread_producers; /* log/state/damage.h */
     bool has_patched;          /* kept if the attempt is interrupted before it reopens the log */
     int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
     int32_t isr_size;
@@ -118,7 +118,7 @@ struct rw_repair {
     size_t received_at;    /* in them: where the last answer begins */
     int64_t next;          /* the offset to ask for */
     int64_t committed;     /* here, and at the source */
-    int64_t dropped_below; /* at the source: see log/damage.h */
+    int64_t dropped_below; /* at the source: see log/state/damage.h */
     struct rw_splice *splice;
     int32_t asked; /* the place in the partition's list of replicas; behind it, the backup */
     enum rw_repair_round round;

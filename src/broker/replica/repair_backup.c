@@ -13,7 +13,7 @@
 #include "broker/partition/recompress.h"
 #include "broker/replica/repair.h"
 #include "log/compact/compact.h"
-#include "log/damage.h"
+#include "log/state/damage.h"
 #include "mask/masks.h"
 #include "wire/backup.h"
 

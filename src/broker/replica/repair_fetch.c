@@ -5,7 +5,7 @@
 #include "broker/replica/repair.h"
 
 #include "base/order.h"
-#include "log/substitute.h"
+#include "log/repair/substitute.h"
 #include "wire/error.h"
 
 enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000, BROKEN_LINK_US = 5000000 };

@@ -3,7 +3,7 @@
  *
  *   the batches                                     what happens
  *   equal the entries of the batch index            they are written over the damaged bytes
- *   do not, and nothing was compacted               they are spliced in (log/splice.h)
+ *   do not, and nothing was compacted               they are spliced in (log/repair/splice.h)
  *   may have been compacted differently             the log is copied anew
  *   the same, from a former copy to the leader      they are spliced in
  *   the same, from a backup                         they are spliced in
@@ -21,8 +21,8 @@
 #include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "log/compact/compact.h"
-#include "log/damage.h"
-#include "log/substitute.h"
+#include "log/state/damage.h"
+#include "log/repair/substitute.h"
 
 static void report(const struct rw_repair *r, enum rw_level level, const char *words)
 {

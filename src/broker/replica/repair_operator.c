@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include "base/order.h"
 #include "broker/partition/troubles.h"
-#include "log/damage.h"
-#include "log/txn.h"
+#include "log/state/damage.h"
+#include "log/write/txn.h"
 
 enum { NAMED_MAX = 3 };
 

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "log/ranges.h"
+#include "log/format/ranges.h"
 #include "broker/partition/store.h"
 
 /* Once, before any shard starts its replicas: deletes the logs that are not this broker's any more,

@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include "base/order.h"
 #include "broker/partition/troubles.h"
-#include "log/damage.h"
+#include "log/state/damage.h"
 #include "meta/apache.h"
 #include "meta/levels.h"
 #include "meta/reports.h"

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "broker/partition/store.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { AT_PARTITION = 16, AT_OFFSET = 20, AT_CRC = 28, SLOT_SIZE = 32 };
 

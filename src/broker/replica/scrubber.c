@@ -19,7 +19,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
 #include "broker/replica/scrub_place.h"
-#include "log/scrub.h"
+#include "log/repair/scrub.h"
 
 #define FIRST_ROUND_US 2000000
 #define POSTPONE_US    2000000

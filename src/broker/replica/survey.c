@@ -14,8 +14,8 @@
 
 #include "broker/cold/tier.h"
 #include "broker/health/troubles.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "meta/rollback.h"
 
 struct survey {

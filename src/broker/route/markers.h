@@ -3,7 +3,7 @@
 
 #include "broker/route/leader.h"
 #include "broker/route/visit.h"
-#include "log/txn.h"
+#include "log/write/txn.h"
 
 struct rw_route_marker {
     struct rw_txn_marker marker;

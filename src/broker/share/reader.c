@@ -2,7 +2,7 @@
 #include "broker/share/reader.h"
 
 #include "base/order.h"
-#include "log/txn.h"
+#include "log/write/txn.h"
 
 #define READ_BYTES (64u << 10)
 

@@ -37,9 +37,9 @@
 #include "cli/log/common.h"
 #include "cli/log/journal_check.h"
 #include "cli/private_files.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "log/log.h"
-#include "log/reader_name.h"
+#include "log/format/reader_name.h"
 #include "metalog/stored_topics.h"
 #include "os/os.h"
 

@@ -15,7 +15,7 @@
 #include "cli/commands.h"
 #include "cli/log/common.h"
 #include "cli/private_files.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 #include "os/word.h"
 

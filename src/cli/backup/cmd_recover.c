@@ -13,8 +13,8 @@
 #include "cli/commands.h"
 #include "cli/log/checkpoints.h"
 #include "cli/table.h"
-#include "log/checkpoint.h"
-#include "log/identity.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/identity.h"
 #include "meta/image.h"
 #include "os/os.h"
 

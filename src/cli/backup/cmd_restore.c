@@ -36,7 +36,7 @@
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "cli/private_files.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "log/log.h"
 #include "meta/rollback.h"
 #include "meta/tiering.h"

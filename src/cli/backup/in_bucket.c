@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "cli/cold/bucket.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "os/os.h"
 #include "s3/pager.h"
 

@@ -3,7 +3,7 @@
 
 #include "backup/manifest.h"
 #include "cli/command.h"
-#include "log/inventory.h"
+#include "log/datadir/inventory.h"
 
 /* After the logs of `dir` were copied: reports each log that is missing and that `now` has no
  * copy of. On a node that is only a broker, `now` keeps the copy that `before` has. Returns an exit

@@ -6,7 +6,7 @@
 #include "cli/backup/in_bucket.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 
 #define LOCK_NAME ".rollway-backup.lock"

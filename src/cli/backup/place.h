@@ -5,7 +5,7 @@
 #include "backup/files.h"
 #include "cli/command.h"
 #include "cli/progress_bar.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 #define RW_OPTIONS_OF_BUCKET                                                                       \
     {                                                                                              \

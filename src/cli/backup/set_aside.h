@@ -4,7 +4,7 @@
 
 #include "backup/files.h"
 #include "cli/backup/plan.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 /* Whether the log is damaged, and its copy `old` may have what it lacks. */
 bool rw_backup_is_worse_than(struct rw_backup_copy *c, const struct rw_backup_plan *p,

@@ -2,7 +2,7 @@
 #include "cli/backup/users.h"
 
 #include <stdlib.h>
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 #include "tls/seal.h"
 

@@ -10,7 +10,7 @@
 #include <sys/types.h>
 #include "base/uuid.h"
 #include "cli/command.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { RW_LOCAL_NODES_MAX = 9, RW_LOCAL_SETS_MAX = 100 };
 /* How far the listeners of brokers and controller lie behind those of clients. */

@@ -11,8 +11,8 @@
  */
 #include "base/mem.h"
 #include "cli/collect/collect.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "os/os.h"
 
 enum {

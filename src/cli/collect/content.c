@@ -16,7 +16,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "cli/collect/child.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "os/os.h"
 
 enum { STEP_BYTES = 64 << 10, GZIP_WINDOW_BITS = 15 + 16 };

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include "base/mem.h"
 #include "cli/collect/collect.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 struct inquiry {
     struct rw_collector *c;

@@ -4,8 +4,8 @@
 #include "cli/collect/collect.h"
 #include "collect/labels.h"
 #include "line/time.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "os/os.h"
 #include "search/zones.h"
 

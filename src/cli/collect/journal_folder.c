@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <time.h>
 #include "cli/collect/links.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { MACHINE_ID_CHARS = 32 };
 

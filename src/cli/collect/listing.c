@@ -11,7 +11,7 @@
 #include "collect/claims.h"
 #include "collect/labels.h"
 #include "line/text.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 struct listing {
     struct rw_collector *c;

@@ -9,7 +9,7 @@
 #include "cli/collect/collect.h"
 #include "collect/labels.h"
 #include "line/text.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "os/os.h"
 
 enum { DEPTH_MAX = 32 };

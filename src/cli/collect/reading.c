@@ -3,7 +3,7 @@
  * with the bytes before the position, so it proves by itself that the file was not truncated.
  */
 #include "cli/collect/collect.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum { REVIEW_BYTES = 16 << 10, PARTS_MAX = 64, RECHECK_MS = 1000 };
 

@@ -4,7 +4,7 @@
 #include "base/utf8.h"
 #include "cli/collect/collect.h"
 #include "cli/table.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "os/os.h"
 
 /* All trails with one label. */

@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include "cli/collect/collect.h"
 #include "collect/labels.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 enum {
     FOLDERS_MAX = 256,

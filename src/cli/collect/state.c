@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include "base/mem.h"
 #include "cli/collect/collect.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "os/os.h"
 
 enum { STOP_DRAIN_MS = 2000 };

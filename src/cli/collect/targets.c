@@ -3,7 +3,7 @@
 #include <glob.h>
 #include "cli/collect/collect.h"
 #include "collect/claims.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 static void copy_uncompressed_path(struct rw_path *to, const char *path)
 {

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "cli/collect/collect.h"
 #include "line/text.h"
-#include "log/path.h"
+#include "log/format/path.h"
 
 void rw_collect_fail(struct rw_collector *c, int rc)
 {

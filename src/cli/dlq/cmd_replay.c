@@ -17,7 +17,7 @@
 #include "client/admin/one_topic.h"
 #include "client/producer.h"
 #include "client/topic_setting.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "os/os.h"
 #include "os/task.h"
 

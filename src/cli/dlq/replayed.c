@@ -13,7 +13,7 @@
 #include "base/bisect.h"
 #include "base/mem.h"
 #include "cli/dlq/dead_letter.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 
 #define HEAD "rollway dlq replay 1\n"

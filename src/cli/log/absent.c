@@ -1,5 +1,5 @@
 /*
- * See absent.h; log/judge.h has the rules. The metadata that decides is read after the directories
+ * See absent.h; log/datadir/judge.h has the rules. The metadata that decides is read after the directories
  * were missed, because a broker records a deletion or a move before it removes the files.
  */
 #include "cli/log/absent.h"
@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "cli/log/common.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "meta/image.h"
 
 struct dir_name {

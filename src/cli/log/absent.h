@@ -3,7 +3,7 @@
 
 #include "metalog/stored_topics.h"
 #include "cli/command.h"
-#include "log/inventory.h"
+#include "log/datadir/inventory.h"
 
 /* The partition `name` exists, but its records are on other nodes. */
 bool rw_absent_has_moved_away(const struct rw_stored_topics *topics, int32_t node,

@@ -13,8 +13,8 @@
 #include "metalog/state_file.h"
 #include "cli/log/common.h"
 #include "lib/lib.h"
-#include "log/checkpoint.h"
-#include "log/missing.h"
+#include "log/format/checkpoint.h"
+#include "log/recovery/missing.h"
 #include "os/os.h"
 
 bool rw_log_is_data_dir(const char *dir)

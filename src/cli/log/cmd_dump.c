@@ -10,10 +10,10 @@
 #include "cli/log/journal_check.h"
 #include "cli/log/objects.h"
 #include "cli/record/record_json.h"
-#include "log/checkpoint.h"
-#include "log/index.h"
-#include "log/producers.h"
-#include "log/scan.h"
+#include "log/format/checkpoint.h"
+#include "log/format/index.h"
+#include "log/format/producers.h"
+#include "log/segment/scan.h"
 #include "os/os.h"
 
 struct dump {

@@ -11,9 +11,9 @@
 #include "cli/record/record_json.h"
 #include "cli/times.h"
 #include "lib/lib.h"
-#include "log/checkpoint.h"
-#include "log/close_mark.h"
-#include "log/refresh.h"
+#include "log/format/checkpoint.h"
+#include "log/format/close_mark.h"
+#include "log/follow/refresh.h"
 #include "os/machine.h"
 
 enum { SPARE_DESCRIPTORS = 128 };

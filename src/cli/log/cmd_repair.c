@@ -8,7 +8,7 @@
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "lib/lib.h"
-#include "log/repair.h"
+#include "log/repair/repair.h"
 #include "os/os.h"
 
 static bool is_index(const char *name)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/command.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "rollway/log.h"
 
 /* Sorted names in a directory for which want(name) holds. Free with log_names_free(). */

@@ -6,7 +6,7 @@
 #include "base/order.h"
 #include "cli/log/objects.h"
 #include "cli/record/record_json.h"
-#include "log/txn_index.h"
+#include "log/format/txn_index.h"
 
 struct export
 {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/command.h"
-#include "log/inventory.h"
+#include "log/datadir/inventory.h"
 
 /* Keeps the inventory of the last one, so that it is read once for all its logs. Starts as
  * zeros. */

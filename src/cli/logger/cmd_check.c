@@ -12,7 +12,7 @@
 #include "base/human.h"
 #include "base/mem.h"
 #include "base/units.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "logger/config.h"
 #include "logger/doubtful.h"
 #include "logger/process.h"

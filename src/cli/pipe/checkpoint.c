@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 
 void rw_pipe_checkpoint_init(struct rw_pipe_checkpoint *c)

@@ -9,7 +9,7 @@
 #include "cli/input_file.h"
 #include "cli/private_files.h"
 #include "cli/schema/other_registry.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 
 /* ---- import ---- */

@@ -5,7 +5,7 @@
 #include "config/config.h"
 #include "cli/connect.h"
 #include "cli/search/http_address.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/dial.h"
 #include "os/os.h"
 #include "tls/token.h"

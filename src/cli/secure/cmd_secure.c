@@ -13,7 +13,7 @@
 #include "base/json.h"
 #include "base/uuid.h"
 #include "cli/secure/settings.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "os/os.h"
 #include "sasl/scram_keys.h"
 #include "tls/authority.h"

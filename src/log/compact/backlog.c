@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "log/compact/pass.h"
 
 #define PROGRESS_NAME ".rollway-compacted"

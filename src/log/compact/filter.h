@@ -3,9 +3,9 @@
 
 #include "base/map.h"
 #include "log/compact/key_map.h"
-#include "log/epochs.h"
-#include "log/producers.h"
-#include "log/txn_index.h"
+#include "log/format/epochs.h"
+#include "log/format/producers.h"
+#include "log/format/txn_index.h"
 
 /* Zero-initialise, then set the first group of fields. */
 struct rw_compact_filter {

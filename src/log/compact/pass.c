@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "log/txn.h"
+#include "log/write/txn.h"
 
 #define IO_BYTES_MIN 4096
 

@@ -13,8 +13,8 @@
  * A repair skips step 3, and calls its file N.log.spliced in step 2.
  * The directory is synced between the steps. A read-only log reads N.log.swap where there is one.
  */
-#include "log/checkpoint.h"
-#include "log/state.h"
+#include "log/format/checkpoint.h"
+#include "log/handle.h"
 
 int rw_log_rename_segment(const struct rw_log *log, int64_t base, const char *old_suffix,
                           const char *new_suffix)

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "logger/spool/spool.h"
 
 enum {

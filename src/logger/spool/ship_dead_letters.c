@@ -9,7 +9,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "batch/dead_letter.h"
-#include "log/path.h"
+#include "log/format/path.h"
 #include "logger/spool/ship.h"
 #include "wire/error.h"
 

@@ -6,8 +6,8 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "os/os.h"
 #include "os/places.h"
 

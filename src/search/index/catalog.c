@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 #include "base/mem.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "search/decoding.h"
 
 enum { SHORT_TAIL_BYTES = 256 << 10 };

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "base/crc32c.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "search/decoding.h"
 #include "search/detect.h"
 #include "search/index/bits.h"

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "log/path.h"
+#include "log/format/path.h"
 #include "search/fetched.h"
 
 #define RW_STRIPE_SUFFIX ".search"

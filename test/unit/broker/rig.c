@@ -14,7 +14,7 @@
 #include <cmocka.h>
 #include "base/bytes.h"
 #include "wire/messages.h"
-#include "log/unsent.h"
+#include "log/read/unsent.h"
 
 enum { PATIENCE_SECONDS = 25 }; /* after 30 the server closes a stalled connection anyway */
 

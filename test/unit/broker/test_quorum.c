@@ -9,7 +9,7 @@
 #include "metalog/metalog.h"
 #include "metalog/reserve.h"
 #include "metalog/state_file.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "meta/replay.h"
 #include "quorum/raft.h"
 #include "sim/env.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include "metalog/metalog.h"
 #include "metalog/stored_log.h"
-#include "log/checkpoint.h"
-#include "log/entry.h"
+#include "log/format/checkpoint.h"
+#include "log/format/entry.h"
 #include "sim/env.h"
 #include "wire/messages.h"
 

@@ -2,8 +2,8 @@
 #include "compact_model.h"
 
 #include <ctype.h>
-#include "log/damage.h"
-#include "log/txn.h"
+#include "log/state/damage.h"
+#include "log/write/txn.h"
 
 struct rw_log *model_open(struct model *m, struct rw_log_open_args args)
 {

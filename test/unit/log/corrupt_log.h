@@ -3,8 +3,8 @@
 
 #include "log_test.h"
 
-#include "log/manifest.h"
-#include "log/path.h"
+#include "log/format/manifest.h"
+#include "log/format/path.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };

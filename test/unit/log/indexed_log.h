@@ -3,9 +3,9 @@
 
 #include "replica_test.h"
 
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/entry.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/format/entry.h"
 
 enum { SEGMENTS = BATCHES / PER_SEGMENT, GAPS = 5 /* a stride */ };
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "log/checkpoint.h"
-#include "log/path.h"
+#include "log/format/checkpoint.h"
+#include "log/format/path.h"
 #include "os/os.h"
 #include "sim/disk.h"
 

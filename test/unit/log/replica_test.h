@@ -3,8 +3,8 @@
 
 #include "log_test.h"
 
-#include "log/path.h"
-#include "log/scrub.h"
+#include "log/format/path.h"
+#include "log/repair/scrub.h"
 #include "sim/disk.h"
 
 enum {

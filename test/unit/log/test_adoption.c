@@ -2,8 +2,8 @@
 #include "indexed_log.h"
 
 #include "base/crc32c.h"
-#include "log/epochs.h"
-#include "log/manifest.h"
+#include "log/format/epochs.h"
+#include "log/format/manifest.h"
 
 /* Returns it as it was. An earlier release writes zeros in place of indexed_from. */
 static int64_t replace_indexed_from(struct replica *r, int64_t indexed_from)

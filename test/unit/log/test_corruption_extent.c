@@ -2,10 +2,10 @@
 #include "log_test.h"
 
 #include "base/bytes.h"
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/path.h"
-#include "log/state.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/format/path.h"
+#include "log/handle.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 3, SYNCED = 2 * RECORDS, LOST = 8, NO_SLOT = -1 };

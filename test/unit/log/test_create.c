@@ -1,9 +1,9 @@
 /* The syncs of a new log: how many there are, and that they suffice. */
 #include "log_test.h"
 
-#include "log/create.h"
-#include "log/damage.h"
-#include "log/state.h"
+#include "log/recovery/create.h"
+#include "log/state/damage.h"
+#include "log/handle.h"
 #include "sim/disk.h"
 
 static const struct rw_log_open_args replica = {

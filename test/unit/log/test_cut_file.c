@@ -1,7 +1,7 @@
 /* What recovery cuts off is kept in N.log.cut. */
 #include "indexed_log.h"
 
-#include "log/cut_file.h"
+#include "log/state/cut_file.h"
 
 enum { SYNCED = 1 /* batches */, WRITTEN = PER_SEGMENT + 2 };
 

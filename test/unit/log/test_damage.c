@@ -1,9 +1,9 @@
 /* Files that the disk or an operator has changed: transaction indexes, swap files, batches. */
 #include "compact_model.h"
 
-#include "log/checkpoint.h"
-#include "log/repair.h"
-#include "log/state.h"
+#include "log/format/checkpoint.h"
+#include "log/repair/repair.h"
+#include "log/handle.h"
 
 #define FIRST  "/t-0/00000000000000000000"
 #define SECOND "/t-0/00000000000000000002"

@@ -1,5 +1,5 @@
 /* The data directory: lock, identity, clean mark, checkpoints, partitions, leftovers. */
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "log_test.h"
 
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "log/dir.h"
+#include "log/datadir/dir.h"
 
 static struct rw_log_dir_identity identity(int32_t node)
 {

@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "base/huge.h"
 #include "base/mem.h"
-#include "log/direct.h"
+#include "log/write/direct.h"
 #include "log_test.h"
 #include "sim/disk.h"
 

@@ -1,9 +1,9 @@
 /* Opens a replica whose epoch checkpoint is outdated or cannot be used. */
 #include "replica_test.h"
 
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/state.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/handle.h"
 
 static void assert_trusted(const struct replica *r)
 {

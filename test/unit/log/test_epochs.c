@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "log/epochs.h"
+#include "log/format/epochs.h"
 
 static void assign(struct rw_epochs *e, int32_t epoch, int64_t offset)
 {

@@ -2,14 +2,14 @@
 #include "corrupt_log.h"
 
 #include "log/compact/compact.h"
-#include "log/damage.h"
-#include "log/manifest.h"
-#include "log/path.h"
-#include "log/reopen.h"
-#include "log/scrub.h"
-#include "log/tiered.h"
-#include "log/txn.h"
-#include "log/state.h"
+#include "log/state/damage.h"
+#include "log/format/manifest.h"
+#include "log/format/path.h"
+#include "log/repair/reopen.h"
+#include "log/repair/scrub.h"
+#include "log/retention/tiered.h"
+#include "log/write/txn.h"
+#include "log/handle.h"
 #include "sim/disk.h"
 
 enum { COMBINATIONS = FATES * (CORRUPT + 1) };

@@ -2,7 +2,7 @@
  * The search in an index file against a walk over its entries, and an index as a follower of Apache
  * Kafka writes it.
  */
-#include "log/index.h"
+#include "log/format/index.h"
 
 #include <stdlib.h>
 #include <string.h>

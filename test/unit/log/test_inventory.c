@@ -2,7 +2,7 @@
 #include "log_test.h"
 
 #include "base/assert.h"
-#include "log/inventory.h"
+#include "log/datadir/inventory.h"
 #include "sim/disk.h"
 
 static void store_start(struct log_test *t, int64_t start)

@@ -1,8 +1,8 @@
 /* Reads a journal file that has a corrupt entry. */
 #include "log_test.h"
 
-#include "log/checkpoint.h"
-#include "log/journal.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/journal.h"
 #include "sim/disk.h"
 
 enum { FILE_ID = 7, PARTITIONS = 2, ENTRIES = 6, RECORDS = 2 };

@@ -3,8 +3,8 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "log/damage.h"
-#include "log/state.h"
+#include "log/state/damage.h"
+#include "log/handle.h"
 #include "sim/disk.h"
 
 enum { OFFSETS = 48, ROUNDS = 4000 };

@@ -2,14 +2,14 @@
  * again, and damage there can be filled or given up. */
 #include "log_test.h"
 
-#include "log/checked.h"
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/path.h"
-#include "log/reopen.h"
-#include "log/splice.h"
-#include "log/substitute.h"
-#include "log/summary.h"
+#include "log/format/checked.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/format/path.h"
+#include "log/repair/reopen.h"
+#include "log/repair/splice.h"
+#include "log/repair/substitute.h"
+#include "log/datadir/summary.h"
 #include "sim/disk.h"
 
 enum { BATCHES = 6, RECORDS = 2, END = BATCHES * RECORDS, VALUE_AT = 70 };

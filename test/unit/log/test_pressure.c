@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "log/pressure.h"
+#include "log/datadir/pressure.h"
 
 #define GB (UINT64_C(1) << 30)
 

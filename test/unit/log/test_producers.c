@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "log/producers.h"
+#include "log/format/producers.h"
 
 static struct rw_batch batch_of(int64_t pid, int16_t epoch, int32_t sequence, int32_t count,
                                 int64_t offset)

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "log/damage.h"
-#include "log/path.h"
+#include "log/state/damage.h"
+#include "log/format/path.h"
 
 static void flip(const struct log_test *t, const char *name, off_t at)
 {

@@ -4,14 +4,14 @@
 
 #include <stdio.h>
 
-#include "log/damage.h"
-#include "log/checkpoint.h"
-#include "log/dir.h"
-#include "log/manifest.h"
-#include "log/path.h"
-#include "log/reopen.h"
-#include "log/scrub.h"
-#include "log/splice.h"
+#include "log/state/damage.h"
+#include "log/format/checkpoint.h"
+#include "log/datadir/dir.h"
+#include "log/format/manifest.h"
+#include "log/format/path.h"
+#include "log/repair/reopen.h"
+#include "log/repair/scrub.h"
+#include "log/repair/splice.h"
 #include "sim/disk.h"
 
 static void a_wrong_epoch_is_corrected(void **state)

@@ -1,9 +1,9 @@
 /* Resume points: an open from one must find what a scan of everything finds, and read little. */
 #include "log_test.h"
 
-#include "log/damage.h"
-#include "log/state.h"
-#include "log/txn.h"
+#include "log/state/damage.h"
+#include "log/handle.h"
+#include "log/write/txn.h"
 #include "sim/disk.h"
 
 enum { SEEDS = 60, STEPS = 300, PRODUCERS = 3, VALUE_BYTES = 200 };

@@ -1,9 +1,9 @@
 /* Where recovery continues after several corrupt batches in a row. */
 #include "corrupt_log.h"
 
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/state.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/handle.h"
 
 /* Keeping the third batch would make the producer's retry of the second look like a duplicate. */
 static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **state)

@@ -2,8 +2,8 @@
 #include "indexed_log.h"
 
 #include "log/compact/compact.h"
-#include "log/reopen.h"
-#include "log/splice.h"
+#include "log/repair/reopen.h"
+#include "log/repair/splice.h"
 
 static void a_power_cut_in_a_truncation_leaves_no_outdated_entry(void **state)
 {

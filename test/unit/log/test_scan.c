@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/list.h"
-#include "log/scan.h"
+#include "log/segment/scan.h"
 
 #define CHUNK 4352
 

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "log/shortfall.h"
+#include "log/datadir/shortfall.h"
 
 static int64_t step(struct rw_disk_shortfall *s, int64_t second, int64_t shortfall, int64_t logs,
                     int64_t deleted)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "log/summary.h"
+#include "log/datadir/summary.h"
 
 /* Opened, written to, and closed with a summary. */
 static void close_one(struct log_test *t, struct rw_log_summary *ret_summary)

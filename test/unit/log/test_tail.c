@@ -1,5 +1,5 @@
 /* The tail of a log answers as its file would, without reading it, and stays within its pool. */
-#include "log/tail.h"
+#include "log/read/tail.h"
 #include "log_test.h"
 #include "sim/disk.h"
 #include "sim/rand.h"

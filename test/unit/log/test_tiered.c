@@ -1,8 +1,8 @@
 /* Producers stay known when the segments with their batches are left to a bucket. */
-#include "log/tiered.h"
+#include "log/retention/tiered.h"
 #include "log_test.h"
 
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 
 enum { PRODUCER = 7, BATCHES = 3 };
 #define SNAPSHOT "00000000000000000003.snapshot"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "log/summary.h"
+#include "log/datadir/summary.h"
 #include "sim/disk.h"
 
 #define PLACES 80 /* more operations than a truncation has */

@@ -1,7 +1,7 @@
 /* A replica that recovery truncates must know whether that was a loss. */
 #include "corrupt_log.h"
 
-#include "log/damage.h"
+#include "log/state/damage.h"
 
 enum { LAST = END - RECORDS, BEFORE_LAST = LAST - RECORDS, VALUE_AT = 70 };
 

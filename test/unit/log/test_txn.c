@@ -1,11 +1,11 @@
 /* Transactions in a log: verification tokens, and the aborted ones against a model. */
 #include "../../property/property.h"
 
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/path.h"
-#include "log/producers_memo.h"
-#include "log/txn.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/format/path.h"
+#include "log/write/producers_memo.h"
+#include "log/write/txn.h"
 #include "log_test.h"
 #include "sim/disk.h"
 

@@ -1,7 +1,7 @@
 /* Properties of recovery's verdict over every combination of evidence. */
 #include "log_test.h"
 
-#include "log/verdict.h"
+#include "log/format/verdict.h"
 
 enum { BASE = 20, LAST_BASE = 30, SYNCED = 5, COMMITTED = 25, CRC = 77, OTHER_CRC = 78 };
 

@@ -1,11 +1,11 @@
 /* What only the page cache has after a failed sync. */
 #include "log_test.h"
 
-#include "log/write_again.h"
-#include "log/path.h"
-#include "log/checkpoint.h"
-#include "log/damage.h"
-#include "log/scrub.h"
+#include "log/repair/write_again.h"
+#include "log/format/path.h"
+#include "log/format/checkpoint.h"
+#include "log/state/damage.h"
+#include "log/repair/scrub.h"
 #include "sim/disk.h"
 
 enum { SEEDS = 20, BATCHES = 6, RECORDS = 2 * BATCHES };

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 
 enum { LINES = 1200, PER_BATCH = 10, PER_OBJECT = 200, OBJECTS = LINES / PER_OBJECT };

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/hash.h"
-#include "log/damage.h"
-#include "log/path.h"
-#include "log/reopen.h"
-#include "log/txn.h"
+#include "log/state/damage.h"
+#include "log/format/path.h"
+#include "log/repair/reopen.h"
+#include "log/write/txn.h"
 #include "search/index/dictionary.h"
 #include "search/index/precision.h"
 

@@ -7,7 +7,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/utf8.h"
-#include "log/checkpoint.h"
+#include "log/format/checkpoint.h"
 #include "os/os.h"
 #include "search/needle.h"
 

@@ -1,0 +1,41 @@
+/* See create.h. */
+#include "log/recovery/create.h"
+
+#include "log/handle.h"
+
+/* Any sync that started after the log's directory was made covers its name. No log waits for
+ * another log's sync, which may hang. */
+static int sync_parent(const struct rw_log *log, struct rw_dir_syncs *syncs, uint64_t syncs_before)
+{
+    if (atomic_load(&syncs->succeeded) > syncs_before)
+        return RW_OK;
+    const uint64_t number = atomic_fetch_add(&syncs->started, 1) + 1;
+    struct rw_path parent;
+    int rc = rw_path_parent(&parent, log->dir);
+    if (!rc)
+        rc = log->env->vfs->ops->sync_dir(log->env->vfs, parent.s);
+    if (!rc)
+        atomic_store(&syncs->succeeded, number);
+    return rc;
+}
+
+/* Recovery cannot tell a partition replica that never had a manifest from one that has lost it, and
+ * would distrust its records. So this also holds if an earlier attempt has made the directory. */
+static bool needs_manifest(const struct rw_log *log)
+{
+    return log->is_new || (log->is_replica && log->resumes && rw_log_end(log) == 0);
+}
+
+int rw_log_finish_creation(struct rw_log *log, const struct rw_log_hints *hints,
+                           uint64_t syncs_before)
+{
+    int rc = rw_log_sync_manifest(log);
+    if (!rc && log->manifest_file.is_dirty && needs_manifest(log))
+        rc = RW_E_FULL; /* a log without records waits for room, as it does for its other files */
+    if (!rc)
+        rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
+    if (!rc)
+        rc = sync_parent(log, hints->parent_syncs, syncs_before);
+    log->is_new = false;
+    return rc;
+}

@@ -1,0 +1,586 @@
+/*
+ * Retention: which segments go, and how they go. To decide is the writer's and touches no file: the
+ * start moves, and the segments leave the list. Their files are renamed to .deleted and unlinked
+ * later, where it may wait for the disk (rw_log_unlink_deleted); a reader that holds a segment
+ * keeps its open files. Deletion is always from the oldest on, so that offsets stay contiguous.
+ *
+ * Order: what lies below the log start, then size, then time (Kafka's deleteOldSegments).
+ *
+ * An index is a hint, and to delete on a hint is to lose data: a segment goes for its time when its
+ * batches said so, in this process or when they were looked at for this (rw_log_check_times).
+ */
+#include "log/handle.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/order.h"
+#include "log/format/checkpoint.h"
+#include "log/retention/oldest.h"
+#include "log/format/producers_snapshot.h"
+#include "log/retention/tiered.h"
+#include "log/retention/trimmed.h"
+
+static int reserve_deleted(struct rw_log *log, size_t n)
+{
+    rw_log_lock(log);
+    int rc = RW_OK;
+    if (log->deleted_n + n > log->deleted_cap) {
+        size_t cap = log->deleted_n + n + 8;
+        struct rw_segment **p = rw_realloc_array(log->deleted, cap, sizeof(struct rw_segment *));
+        if (p) {
+            log->deleted = p;
+            log->deleted_cap = cap;
+        } else {
+            rc = RW_E_NOMEM;
+        }
+    }
+    rw_log_unlock(log);
+    return rc;
+}
+
+/* Takes one segment out of the list; its reference moves to the list of deleted ones. */
+static void move_to_deleted(struct rw_log *log, size_t i, int64_t delete_at)
+{
+    rw_log_lock(log);
+    struct rw_segment *s = log->segments[i];
+    memmove(log->segments + i, log->segments + i + 1,
+            (log->segments_n - i - 1) * sizeof(*log->segments));
+    log->segments_n--;
+    log->bytes -= s->size;
+    s->delete_at = delete_at;
+    log->deleted[log->deleted_n++] = s;
+    rw_log_unlock(log);
+}
+
+static int64_t delete_at(const struct rw_log *log)
+{
+    return rw_wall_ms(log->env->clock) + log->config.file_delete_delay_ms;
+}
+
+static int rename_one(struct rw_log *log, struct rw_segment *s)
+{
+    rw_segment_disown(log, s);
+    int rc = rw_segment_rename_deleted(log->env, log->dir, s->base);
+    if (rc)
+        return rw_log_fail(log, rc, "deleting a segment", s->base);
+    rw_log_lock(log);
+    s->renamed = true;
+    log->dir_changes++;
+    rw_log_unlock(log);
+    return RW_OK;
+}
+
+/*
+ * Below, files are renamed one by one, each durable before the next: were a crash to bring some of
+ * them back but not all, there would be a gap, and what lies behind it would look like what a torn
+ * write left, or like data.
+ */
+
+int rw_log_delete_behind(struct rw_log *log, size_t keep)
+{
+    int rc = reserve_deleted(log, log->segments_n - keep);
+    if (!rc)
+        rc = rw_log_sync_directory(log);
+    while (!rc && log->segments_n > keep) {
+        struct rw_segment *last = rw_log_active(log);
+        /* Its entries would prove a loss. */
+        if ((rc = rw_batch_index_cut(log, last, 0)) != RW_OK)
+            return rw_log_fail(log, rc, "cutting a batch index", last->base);
+        rc = rename_one(log, last);
+        if (rc)
+            return rc;
+        move_to_deleted(log, log->segments_n - 1, delete_at(log));
+        rc = rw_log_sync_directory(log);
+        if (rc) /* half a truncation */
+            return rw_log_fail(log, rc, "deleting a segment", last->base);
+    }
+    return rc;
+}
+
+/* The oldest that left the list and still has its name. */
+static struct rw_segment *first_named(struct rw_log *log)
+{
+    struct rw_segment *s = NULL;
+    rw_log_lock(log);
+    for (size_t i = 0; i < log->deleted_n && !s; i++)
+        if (!log->deleted[i]->renamed)
+            s = log->deleted[i];
+    rw_log_unlock(log);
+    return s;
+}
+
+/* So the next open can tell a segment that was deleted from one that is missing. */
+static void note_deletion(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const int64_t first = log->segments[0]->base;
+    rw_log_unlock(log);
+    if (log->manifest.first < first)
+        rw_log_note_number(log, &log->manifest.first, first);
+}
+
+/* No crash brings this segment back any more, nor one before it. */
+static void note_gone(struct rw_log *log, int64_t base)
+{
+    rw_log_lock(log);
+    if (base >= log->deleted_unsynced.last)
+        log->deleted_unsynced.first = INT64_MAX;
+    rw_log_unlock(log);
+}
+
+int rw_log_rename_deleted(struct rw_log *log)
+{
+    struct rw_segment *s;
+    int rc = RW_OK;
+    while (!rc && (s = first_named(log)) != NULL) {
+        const int64_t base = s->base;
+        note_deletion(log);
+        /* What stays must stay: were the name of the new segment lost and those of the old ones
+         * gone, the log would start again at an offset that was given before. */
+        rc = rw_log_sync_directory(log);
+        if (!rc)
+            rc = rename_one(log, s);
+        if (!rc)
+            rc = rw_log_sync_directory(log);
+        if (!rc)
+            note_gone(log, base);
+    }
+    return rc;
+}
+
+/* Takes the oldest out of the list whose time has come. Who limits the size of a log does not want
+ * another one beside it: of its deleted segments one may wait. */
+static struct rw_segment *take_due(struct rw_log *log, int64_t now_ms)
+{
+    struct rw_segment *s = NULL;
+    uint64_t waiting = 0;
+    rw_log_lock(log);
+    for (size_t i = 0; i < log->deleted_n; i++)
+        waiting += log->deleted[i]->size;
+    const bool hurry = log->config.retention_bytes >= 0 && log->config.cleanup_delete &&
+                       waiting > (uint64_t)log->config.segment_bytes;
+    for (size_t i = 0; i < log->deleted_n && !s; i++) {
+        if (!log->deleted[i]->renamed || (!hurry && log->deleted[i]->delete_at > now_ms))
+            continue;
+        s = log->deleted[i];
+        log->deleted_n--;
+        memmove(log->deleted + i, log->deleted + i + 1,
+                (log->deleted_n - i) * sizeof(*log->deleted));
+    }
+    rw_log_unlock(log);
+    return s;
+}
+
+void rw_log_unlink_deleted(struct rw_log *log, int64_t now_ms)
+{
+    struct rw_segment *s;
+    if (!rw_log_state(log) && first_named(log)) {
+        rw_log_lock(log);
+        rw_log_take_token(log);
+        rw_log_unlock(log);
+        int rc = rw_log_rename_deleted(log);
+        rw_log_lock(log);
+        rw_log_give_token(log);
+        rw_log_unlock(log);
+        if (rc && !rw_log_state(log))
+            rw_diag(log->env->diag, RW_WARN, "log", "deleted segments keep their files for now",
+                    rw_kv_str("dir", log->dir), rw_kv_code("error", rc));
+    }
+    while ((s = take_due(log, now_ms)) != NULL) {
+        int rc = rw_segment_unlink_deleted(log->env, log->dir, s->base);
+        if (rc)
+            /* The next open tries again. */
+            rw_diag(log->env->diag, RW_WARN, "log", "cannot remove a deleted segment",
+                    rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base),
+                    rw_kv_code("error", rc));
+        rw_segment_unref(s);
+    }
+}
+
+/* The log always keeps one: the active segment goes only after a new one was started. */
+static int keep_one_behind(struct rw_log *log, size_t n)
+{
+    return n == log->segments_n ? rw_log_roll_at(log, atomic_load(&log->end)) : RW_OK;
+}
+
+/* The first n segments leave the log; their producer snapshots stay. */
+static int take_out_first(struct rw_log *log, size_t n)
+{
+    RW_ASSERT(n < log->segments_n);
+    const int rc = reserve_deleted(log, n);
+    if (rc)
+        return rc;
+    /* The start moves first: no reader may be sent to a segment that is about to go. */
+    rw_log_lock(log);
+    int64_t start = log->segments[n]->base;
+    if (start > atomic_load(&log->start))
+        atomic_store(&log->start, start);
+    if (start > atomic_load(&log->durable))
+        atomic_store(&log->durable, start);
+    for (size_t i = 0; i < n; i++)
+        if (log->segments[i]->synced < log->segments[i]->size) {
+            log->deleted_unsynced.first =
+                rw_min(log->deleted_unsynced.first, log->segments[i]->base);
+            log->deleted_unsynced.last = log->segments[i]->base;
+        }
+    rw_log_trim_epochs(log);
+    rw_log_unlock(log);
+    rw_log_forget_damage(log, (struct rw_range){0, start});
+    while (n--)
+        move_to_deleted(log, 0, delete_at(log));
+    return RW_OK;
+}
+
+static int remove_first(struct rw_log *log, size_t n, bool is_for_all)
+{
+    if (!n)
+        return RW_OK;
+    int rc = keep_one_behind(log, n);
+    if (!rc)
+        rc = take_out_first(log, n);
+    if (rc)
+        return rc;
+    if (is_for_all)
+        rw_log_note_number(log, &log->manifest.deleted_below, log->segments[0]->base);
+    return rw_log_drop_snapshots(log, log->segments[0]->base, INT64_MAX);
+}
+
+static int delete_first(struct rw_log *log, size_t n)
+{
+    return remove_first(log, n, true);
+}
+
+int64_t rw_log_deleted_below(const struct rw_log *log)
+{
+    return log->manifest.deleted_below;
+}
+
+int rw_log_store_deleted_below(struct rw_log *log, int64_t offset)
+{
+    rw_log_lock(log);
+    if (offset > log->manifest.deleted_below) {
+        log->manifest.deleted_below = offset;
+        log->manifest_file.is_dirty = true;
+    }
+    rw_log_unlock(log);
+    return offset > 0 ? rw_log_store_damage(log) : RW_OK; /* an earlier attempt may have failed */
+}
+
+/* How many of the first segments lie wholly below the log start. Never the active one. */
+static size_t below_start(const struct rw_log *log)
+{
+    size_t n = 0;
+    while (!log->compacting && n + 1 < log->segments_n &&
+           log->segments[n + 1]->base <= atomic_load(&log->start))
+        n++;
+    return n;
+}
+
+static bool may_delete(const struct rw_log *log, size_t i, int64_t below)
+{
+    bool last = i + 1 == log->segments_n;
+    int64_t upper = last ? atomic_load(&log->end) : log->segments[i + 1]->base;
+    return !log->compacting && upper <= below &&
+           !(last && (log->segments[i]->size == 0 || log->is_appending));
+}
+
+static size_t above_size(const struct rw_log *log, int64_t below)
+{
+    if (log->config.retention_bytes < 0 || log->bytes <= (uint64_t)log->config.retention_bytes)
+        return 0;
+    uint64_t excess = log->bytes - (uint64_t)log->config.retention_bytes;
+    size_t n = 0;
+    while (n < log->segments_n && may_delete(log, n, below) && log->segments[n]->size <= excess) {
+        excess -= log->segments[n]->size;
+        n++;
+    }
+    return n;
+}
+
+/* An active segment that is alone would be started anew for every append (retention.bytes=0): that
+ * has time until rw_log_retain() is called for the age. */
+bool rw_log_is_too_large(const struct rw_log *log, int64_t below)
+{
+    return log->config.cleanup_delete && log->segments_n > 1 && above_size(log, below) > 0;
+}
+
+static int64_t expired_before_ms(const struct rw_log *log, int64_t now_ms)
+{
+    return log->config.retention_ms < 0 || now_ms < 0 ? INT64_MIN
+                                                      : now_ms - log->config.retention_ms;
+}
+
+/* INT64_MAX while only an index vouches for it. */
+static int64_t newest_of(struct rw_log *log, const struct rw_segment *s)
+{
+    rw_log_lock(log);
+    bool certain = !s->times_trusted;
+    rw_log_unlock(log);
+    return certain ? rw_log_newest_ms(log, s) : INT64_MAX;
+}
+
+static size_t too_old(struct rw_log *log, int64_t before_ms, int64_t below)
+{
+    size_t n = 0;
+    while (n < log->segments_n && may_delete(log, n, below) &&
+           newest_of(log, log->segments[n]) < before_ms)
+        n++;
+    return n;
+}
+
+/* The first segment that would be deleted on its index's word; the caller unrefs it. NULL: none. */
+static struct rw_segment *hold_uncertain(struct rw_log *log, int64_t before_ms, uint64_t *ret_size,
+                                         int64_t *ret_end)
+{
+    for (size_t i = 0;; i++) {
+        rw_log_lock(log);
+        struct rw_segment *s = i < log->segments_n ? log->segments[i] : NULL;
+        const bool is_uncertain = s && s->times_trusted;
+        if (s) {
+            rw_segment_ref(s);
+            *ret_size = s->size;
+            *ret_end = rw_log_segment_end(log, i);
+        }
+        rw_log_unlock(log);
+        const bool is_old = s && rw_log_newest_ms(log, s) < before_ms;
+        if (is_old && is_uncertain)
+            return s;
+        if (s)
+            rw_segment_unref(s);
+        if (!is_old)
+            return NULL;
+    }
+}
+
+static int see_times(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t end)
+{
+    struct rw_scan scan;
+    int64_t newest = -1, at = -1;
+    int rc;
+    if (log->is_replica && rw_log_has_damage_in(log, (struct rw_range){s->base, end}))
+        return RW_E_CORRUPT; /* the others would delete their intact batches too */
+    rw_log_scan(log, s, 0, size, end, NULL, 64u << 10, &scan);
+    while ((rc = rw_scan_next(&scan)) != 0) {
+        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
+            rc = rw_scan_resync(&scan);
+        else if (rc == 1 && scan.batch.max_timestamp > newest) {
+            newest = scan.batch.max_timestamp;
+            at = rw_batch_last_offset(&scan.batch);
+        }
+        if (rc != 1)
+            break;
+    }
+    rw_scan_deinit(&scan);
+    if (rc < 0)
+        return rc;
+    rw_log_lock(log);
+    if (newest > s->max_timestamp) {
+        s->max_timestamp = newest;
+        s->max_timestamp_offset = at;
+    }
+    s->times_trusted = false;
+    rw_log_unlock(log);
+    return RW_OK;
+}
+
+void rw_log_check_times_before(struct rw_log *log, int64_t before_ms)
+{
+    struct rw_segment *s;
+    uint64_t size;
+    int64_t end;
+    int rc = RW_OK;
+    while (!rc && (s = hold_uncertain(log, before_ms, &size, &end))) {
+        rc = see_times(log, s, size, end);
+        if (rc)
+            rw_diag(log->env->diag, RW_WARN, "log", "cannot tell how old a segment is: it is kept",
+                    rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base),
+                    rw_kv_code("error", rc));
+        rw_segment_unref(s);
+    }
+}
+
+void rw_log_check_times(struct rw_log *log, int64_t now_ms)
+{
+    rw_log_lock(log);
+    const int64_t before_ms = expired_before_ms(log, now_ms);
+    rw_log_unlock(log);
+    rw_log_check_times_before(log, before_ms);
+}
+
+/* INT64_MAX: not known. */
+static int64_t modified_ms(const struct rw_log *log, const struct rw_segment *s)
+{
+    struct rw_stat st;
+    return rw_segment_stat(log->env, log->dir, s->base, &st) ? INT64_MAX : st.mtime_ms;
+}
+
+bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,
+                        struct rw_old_segment *ret_segment)
+{
+    if (i >= log->segments_n || !may_delete(log, i, below))
+        return false;
+    const struct rw_segment *s = log->segments[i];
+    const int64_t end = rw_log_segment_end(log, i);
+    if (log->is_replica && rw_log_has_damage_in(log, (struct rw_range){s->base, end}))
+        return false; /* see_times() cannot tell its age */
+    *ret_segment = (struct rw_old_segment){
+        end, rw_min(rw_log_newest_ms(log, s), modified_ms(log, s)), (int64_t)s->size};
+    return true;
+}
+
+int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below, bool is_for_all)
+{
+    RW_ASSERT(!log->read_only);
+    size_t n = 0;
+    while (n < log->segments_n && may_delete(log, n, below) &&
+           (newest_of(log, log->segments[n]) < before_ms ||
+            modified_ms(log, log->segments[n]) < before_ms))
+        n++;
+    return rw_log_state(log) ? RW_E_OFFLINE : remove_first(log, n, is_for_all);
+}
+
+int rw_log_retain(struct rw_log *log, int64_t now_ms, int64_t below, int *ret_deleted)
+{
+    if (atomic_load(&log->state))
+        return RW_E_OFFLINE;
+    if (log->read_only)
+        return RW_E_PERM;
+    rw_producers_expire(&log->producers, now_ms, log->config.producer_expiry_ms);
+    size_t total = 0, n = below_start(log);
+    int rc = delete_first(log, n);
+    total += n;
+    if (!rc && log->config.cleanup_delete) {
+        n = above_size(log, below);
+        rc = delete_first(log, n);
+        total += n;
+    }
+    if (!rc && log->config.cleanup_delete) {
+        n = too_old(log, expired_before_ms(log, now_ms), below);
+        rc = delete_first(log, n);
+        total += n;
+    }
+    if (!rc && ret_deleted)
+        *ret_deleted = (int)total;
+    return rc;
+}
+
+/* An index's word for the age is enough here: the records are not lost. Damage is filled by
+ * leaving its segment, and those before it, to the bucket. */
+static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t rest,
+                       int64_t now_ms, const struct rw_log_drop *drop)
+{
+    if (drop->bytes_max >= 0 && rest >= (uint64_t)drop->bytes_max)
+        return true;
+    if (s->base < drop->below && rw_log_has_damage_in(log, (struct rw_range){s->base, drop->below}))
+        return true;
+    return drop->age_max_ms >= 0 && now_ms - rw_log_newest_ms(log, s) > drop->age_max_ms;
+}
+
+static void raise_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
+{
+    rw_log_lock(log);
+    const struct rw_offloaded old = log->manifest.offloaded;
+    if (offloaded.below == old.below ? offloaded.stamp > old.stamp : offloaded.below > old.below) {
+        log->manifest.offloaded = offloaded;
+        log->manifest_file.is_dirty = true;
+    }
+    rw_log_unlock(log);
+}
+
+/* The records still count, and so do their producers. Until the segments have lost their names, a
+ * crash brings them back and may take the new snapshot: the old ones go with the next drop. */
+static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stamp, int *deleted)
+{
+    int rc = keep_one_behind(log, n);
+    while (!rc && n > 0 && !rw_log_keep_producers(log, n, now_ms))
+        n--;
+    if (!rc && n > 0)
+        rc = take_out_first(log, n);
+    if (rc || n == 0)
+        return rc;
+    *deleted += (int)n;
+    raise_offloaded(log, (struct rw_offloaded){log->segments[0]->base, stamp});
+    return rw_log_drop_snapshots(log, first_named(log)->base, INT64_MAX);
+}
+
+struct rw_offloaded rw_log_offloaded(const struct rw_log *log)
+{
+    return log->manifest.offloaded;
+}
+
+int rw_log_store_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
+{
+    raise_offloaded(log, offloaded);
+    return offloaded.below > 0 ? rw_log_store_damage(log) : RW_OK;
+}
+
+int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop, int *deleted)
+{
+    if (atomic_load(&log->state))
+        return RW_E_OFFLINE;
+    uint64_t rest = log->bytes;
+    size_t n = 0;
+    bool is_due = false;
+    for (; n < log->segments_n; n++) {
+        rest -= log->segments[n]->size;
+        is_due = is_to_drop(log, log->segments[n], rest, now_ms, drop);
+        if (!is_due || !may_delete(log, n, drop->below))
+            break;
+    }
+    const bool rolls = drop->rolls && is_due && n + 1 == log->segments_n;
+    const int rc = drop_first(log, n, now_ms, drop->stamp, deleted);
+    return !rc && rolls ? rw_log_roll(log) : rc;
+}
+
+int rw_log_trim(struct rw_log *log, int64_t offset)
+{
+    if (atomic_load(&log->state))
+        return RW_E_OFFLINE;
+    if (log->read_only)
+        return RW_E_PERM;
+    if (offset > atomic_load(&log->end))
+        return RW_E_RANGE;
+    if (offset <= atomic_load(&log->start))
+        return RW_OK;
+    rw_log_lock(log);
+    atomic_store(&log->start, offset);
+    rw_log_trim_epochs(log);
+    rw_log_unlock(log);
+    rw_log_forget_damage(log, (struct rw_range){0, offset});
+    return delete_first(log, below_start(log));
+}
+
+/* A roll costs several syncs, which a log that is trimmed after every record must not pay each
+ * time. */
+static bool is_worth_a_roll(const struct rw_log *log, uint64_t segment_bytes)
+{
+    enum { BYTES_MIN = 1 << 20 };
+    struct rw_vfs *vfs = log->env->vfs;
+    struct rw_space space;
+    return segment_bytes >= BYTES_MIN ||
+           (vfs->ops->space(vfs, log->dir, &space) == RW_OK && space.available < BYTES_MIN);
+}
+
+int rw_log_free_trimmed(struct rw_log *log, int *deleted)
+{
+    const struct rw_segment *active = rw_log_active(log);
+    const int64_t start = atomic_load(&log->start);
+    const int64_t trimmed = start - active->base, kept = atomic_load(&log->end) - start;
+    if (trimmed <= 0 || trimmed < kept || !is_worth_a_roll(log, active->size))
+        return RW_OK;
+    const int rc = rw_log_roll(log);
+    if (rc)
+        return rc;
+    const size_t n = below_start(log);
+    *deleted += (int)n;
+    return delete_first(log, n);
+}
+
+void rw_log_undo_trim(struct rw_log *log, int64_t start)
+{
+    rw_log_lock(log);
+    atomic_store(&log->start, rw_max(start, log->segments[0]->base));
+    rw_log_unlock(log);
+}

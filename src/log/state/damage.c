@@ -1,0 +1,148 @@
+/* See damage.h. */
+#include "log/state/damage.h"
+
+#include "base/order.h"
+#include "log/handle.h"
+
+void rw_log_damage(struct rw_log *log, struct rw_ranges *ret_damage)
+{
+    rw_log_lock(log);
+    *ret_damage = log->manifest.damage;
+    rw_log_unlock(log);
+}
+
+bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    const bool has = rw_ranges_overlap(&log->manifest.damage, range);
+    rw_log_unlock(log);
+    return has;
+}
+
+bool rw_log_is_damaged(struct rw_log *log)
+{
+    return rw_log_has_damage_in(log, (struct rw_range){0, INT64_MAX});
+}
+
+void rw_log_note_damage(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    range.from = rw_max(range.from, atomic_load(&log->start));
+    log->manifest_file.is_dirty |= rw_ranges_add(&log->manifest.damage, range);
+    rw_log_unlock(log);
+}
+
+void rw_log_forget_damage(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    if (rw_ranges_remove(&log->manifest.damage, range)) {
+        log->manifest_file.is_dirty = true;
+        atomic_store(&log->is_recall_blocked, false);
+    }
+    rw_log_unlock(log);
+}
+
+int rw_log_store_damage(struct rw_log *log)
+{
+    return rw_log_state(log) ? RW_E_OFFLINE : rw_log_sync_directory(log);
+}
+
+bool rw_log_has_unread_producers(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool has = log->manifest.replay_from != INT64_MAX;
+    rw_log_unlock(log);
+    return has;
+}
+
+void rw_log_note_unread_producers(struct rw_log *log, int64_t from)
+{
+    rw_log_note_number(log, &log->manifest.replay_from, rw_min(log->manifest.replay_from, from));
+    rw_log_lock(log);
+    log->skipped_below = rw_max(log->skipped_below, rw_ranges_end(&log->manifest.damage));
+    rw_log_unlock(log);
+}
+
+bool rw_log_knows_aborted_from(struct rw_log *log, int64_t offset)
+{
+    rw_log_lock(log);
+    const bool knows = log->manifest.replay_from == INT64_MAX || offset >= log->skipped_below;
+    rw_log_unlock(log);
+    return knows;
+}
+
+void rw_log_widen_range(struct rw_log *log, struct rw_range *all, struct rw_range range)
+{
+    rw_log_lock(log);
+    all->from = all->from < all->below ? rw_min(all->from, range.from) : range.from;
+    all->below = rw_max(all->below, range.below);
+    rw_log_unlock(log);
+}
+
+void rw_log_note_patch(struct rw_log *log, struct rw_range range)
+{
+    if (!rw_log_knows_aborted_from(log, range.from))
+        rw_log_widen_range(log, &log->patched, range);
+}
+
+int64_t rw_log_dropped_below(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const int64_t below = log->manifest.dropped_below;
+    rw_log_unlock(log);
+    return below;
+}
+
+void rw_log_note_dropped(struct rw_log *log, int64_t below)
+{
+    rw_log_lock(log);
+    log->manifest_file.is_dirty |= log->manifest.dropped_below < below;
+    log->manifest.dropped_below = rw_max(log->manifest.dropped_below, below);
+    rw_log_unlock(log);
+}
+
+bool rw_log_must_be_copied(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool must = log->manifest.must_be_copied;
+    rw_log_unlock(log);
+    return must;
+}
+
+int rw_log_demand_copy(struct rw_log *log)
+{
+    rw_log_lock(log);
+    log->manifest.must_be_copied = log->manifest_file.is_dirty = true;
+    rw_log_unlock(log);
+    return rw_log_store_damage(log);
+}
+
+/* A truncation inside the first batch leaves offsets but no batch. Intact batches without epochs
+ * come from other programs. */
+bool rw_log_has_lost_epochs(struct rw_log *log)
+{
+    return rw_log_latest_epoch(log) < 0 && rw_log_start(log) < rw_log_end(log) &&
+           (rw_log_is_damaged(log) || rw_log_bytes(log) == 0);
+}
+
+bool rw_log_was_short(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool was_short = log->manifest.was_short;
+    rw_log_unlock(log);
+    return was_short;
+}
+
+void rw_log_set_short(struct rw_log *log, bool was_short)
+{
+    rw_log_lock(log);
+    if (log->manifest.was_short != was_short)
+        log->manifest_file.is_dirty = log->is_manifest_due = true;
+    log->manifest.was_short = was_short;
+    rw_log_unlock(log);
+}
+
+int64_t rw_log_missing_below(const struct rw_log *log)
+{
+    return log->missing_below > 0 ? log->missing_below : INT64_MAX;
+}

@@ -1,0 +1,308 @@
+/*
+ * Rolling: when a new segment starts, sealing the old one, preallocation's end, and the producer
+ * snapshot that belongs to the start of every segment.
+ */
+#include "log/handle.h"
+
+#include "base/assert.h"
+#include "log/segment/zeros_ahead.h"
+#include "log/format/checkpoint.h"
+#include "log/read/tail.h"
+
+/* What a new segment of a log with `keep_reserved` starts with. */
+#define RESERVE_BYTES (UINT64_C(128) << 10)
+
+/* How long the segment has been collecting. Message timestamps count where there are any, so that
+ * replicas roll at the same place and old data that is copied in does not roll at every append. */
+static int64_t waited_ms(const struct rw_segment *s, int64_t now_ms, int64_t max_timestamp)
+{
+    if (s->first_timestamp >= 0 && max_timestamp >= 0)
+        return max_timestamp - s->first_timestamp;
+    return (now_ms ? now_ms : rw_wall_ms(s->env->clock)) - s->created_ms;
+}
+
+bool rw_log_should_roll(const struct rw_log *log, size_t before, uint64_t n, int64_t now_ms,
+                        int64_t max_timestamp, int64_t last_offset)
+{
+    const struct rw_segment *s = rw_log_active(log);
+    if (last_offset - s->base > INT32_MAX)
+        return true;
+    if (s->size == 0)
+        return before > 0; /* what the segment's age is measured from comes alone */
+    const struct rw_log_config *c = &log->config;
+    return s->size + n > (uint64_t)c->segment_bytes ||
+           waited_ms(s, now_ms, max_timestamp) > c->segment_ms - s->jitter_ms ||
+           rw_index_count(&s->offsets) + before >= s->offsets.max ||
+           /* One entry is kept back for the closing one. */
+           rw_index_count(&s->times) + before + 1 >= s->times.max;
+}
+
+bool rw_log_has_room(const struct rw_log *log, uint64_t n)
+{
+    return n <= INT32_MAX - rw_log_active(log)->size;
+}
+
+/* Everything is in the files, the closing time entry too. */
+bool rw_log_is_indexed(const struct rw_segment *s)
+{
+    return s->offsets.file && s->times.file && !s->offsets.tail_n && !s->times.tail_n &&
+           s->noted_timestamp >= s->max_timestamp;
+}
+
+/* An index file without its end (the disk was full) would be taken for whole at the next open:
+ * without its name it is built anew then. This process goes on with what it has. */
+static int disown_indexes(struct rw_log *log, const struct rw_segment *s)
+{
+    struct rw_path path;
+    rw_cached_file_disown(s->times.file);
+    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_TIMEINDEX, NULL);
+    if (!rc)
+        rc = rw_file_remove(log->env, path.s);
+    if (rc == RW_E_INVAL) /* a directory has the name: nobody takes that for an index */
+        rc = RW_OK;
+    rw_diag(log->env->diag, RW_WARN, "log", "an index could not be written to its end",
+            rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base), rw_kv_code("removed", rc));
+    rw_log_lock(log);
+    log->dir_changes++;
+    rw_log_unlock(log);
+    return rc;
+}
+
+int rw_log_sync_indexes(struct rw_log *log, struct rw_segment *s)
+{
+    int rc = rw_batch_index_sync(log, s);
+    if (rc || (rw_segment_sync_indexes(s) == RW_OK && rw_log_sync_aborted_of(log, s) == RW_OK))
+        return rc;
+    rc = disown_indexes(log, s);
+    return rc ? rc : rw_log_sync_directory(log);
+}
+
+void rw_log_spill(struct rw_log *log, struct rw_segment *s, bool all)
+{
+    if (s->offsets.tail_n == RW_INDEX_TAIL || all) {
+        uint32_t n = rw_index_spill(&s->offsets);
+        rw_log_lock(log);
+        rw_index_spilled(&s->offsets, n);
+        rw_log_unlock(log);
+    }
+    if (s->times.tail_n == RW_INDEX_TAIL || all) {
+        uint32_t n = rw_index_spill(&s->times);
+        if (!n && s->times.tail_n)
+            s->noted_timestamp = -1; /* those entries are lost, the closing one has to come again */
+        rw_log_lock(log);
+        rw_index_spilled(&s->times, n);
+        rw_log_unlock(log);
+    }
+}
+
+int rw_log_close_indexes(struct rw_log *log, struct rw_segment *s)
+{
+    rw_log_spill(log, s, false);
+    rw_log_lock(log);
+    rw_segment_note_end(s);
+    rw_log_unlock(log);
+    rw_log_spill(log, s, true);
+    return rw_log_is_indexed(s) ? RW_OK : disown_indexes(log, s);
+}
+
+int rw_log_seal(struct rw_log *log, struct rw_segment *s)
+{
+    int rc = rw_log_close_indexes(log, s);
+    if (rc)
+        return rw_log_fail(log, rc, "removing an index that is not whole", s->base);
+    rc = rw_batch_index_release(log, s);
+    if (rc)
+        return rw_log_fail(log, rc, "writing a batch index", s->base);
+    rc = rw_zeros_ahead_cut(s);
+    return rc ? rw_log_fail(log, rc, "cutting off zeros", s->base) : RW_OK;
+}
+
+int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s)
+{
+    int rc = s->cut ? s->file->ops->sync_data(s->file) : RW_OK;
+    if (!rc)
+        rc = rw_log_sync_indexes(log, s);
+    return rc ? rw_log_fail(log, rc, "syncing a sealed segment", s->base) : RW_OK;
+}
+
+int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable)
+{
+    int rc = rw_log_save_aborted(log); /* the next open looks for no aborts below a snapshot */
+    if (rc || log->snapshot_at == offset || log->awaits_producers)
+        return rc;
+    struct rw_path path;
+    rc = rw_path_of(&path, log->dir, offset, RW_SUFFIX_SNAPSHOT, NULL);
+    if (rc)
+        return rc;
+    rw_buf_clear(&log->text);
+    rw_producers_snapshot_encode(&log->producers, &log->text);
+    if (log->text.failed)
+        return RW_E_NOMEM;
+    rc = rw_file_replace(log->env, path.s, log->text.p, log->text.n, durable);
+    if (!rc)
+        log->snapshot_at = offset;
+    return rc;
+}
+
+/* Old segments have no other record of their epochs, so the file must never be lost while they are
+ * left. A repair of the metadata log reads it too. */
+int rw_log_write_epochs(struct rw_log *log, bool durably)
+{
+    struct rw_buf text = {0};
+    struct rw_path path;
+    rw_log_lock(log);
+    durably |= log->manifest.indexed_from > 0 || log->is_metadata;
+    const bool is_due = log->epochs.dirty || (durably && log->are_epochs_unsynced);
+    if (is_due)
+        rw_epochs_format(&log->epochs, &text);
+    log->epochs.dirty = false;
+    rw_log_unlock(log);
+    if (!is_due)
+        return RW_OK;
+    int rc = text.failed ? RW_E_NOMEM : rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
+    if (!rc)
+        rc = rw_file_replace(log->env, path.s, text.p, text.n, durably);
+    rw_buf_deinit(&text);
+    log->are_epochs_unsynced = !durably;
+    rw_log_lock(log);
+    log->epochs.dirty |= rc != RW_OK;
+    rw_log_unlock(log);
+    return rc;
+}
+
+static bool is_flushed(struct rw_log *log, const struct rw_segment *s)
+{
+    rw_log_lock(log);
+    bool flushed = s->synced == s->size;
+    rw_log_unlock(log);
+    return flushed;
+}
+
+/* The metadata log is not served, but like the coordinators' it keeps a reserve. */
+static bool is_brokers(const struct rw_log *log)
+{
+    return log->is_served || log->config.keep_reserved;
+}
+
+/* A writer that never flushes would keep every file open. */
+static int sync_oldest_files(struct rw_log *log)
+{
+    if (!rw_file_cache_wants_sync(log->files))
+        return RW_OK;
+    rw_log_lock(log);
+    rw_log_take_token(log);
+    rw_log_unlock(log);
+    int rc = rw_file_cache_sync_excess(log->files);
+    if (rc)
+        rc = rw_log_fail(log, rc, "syncing a sealed segment", atomic_load(&log->durable));
+    rw_log_lock(log);
+    rw_log_give_token(log);
+    rw_log_unlock(log);
+    return rc;
+}
+
+static int try_roll(struct rw_log *log, int64_t base, struct rw_segment *spare)
+{
+    RW_ASSERT(base >= atomic_load(&log->end));
+    struct rw_segment *old = rw_log_active(log), *fresh = spare;
+    if (base == old->base)
+        return RW_OK;
+    if (log->is_appending)
+        return RW_E_AGAIN;
+    rw_tail_drop(log);
+    int rc = is_brokers(log) ? RW_OK : sync_oldest_files(log);
+    if (!rc)
+        rc = rw_log_seal(log, old);
+    if (rc)
+        return rc;
+    const bool is_whole = !rw_log_has_damage_in(log, (struct rw_range){base - 1, base});
+    rw_log_lock(log);
+    old->next_base = base;
+    old->is_whole = is_whole;
+    rw_log_unlock(log);
+    /* The indexes and the end must be on disk before the recovery point passes `base`. With
+     * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
+     * in any case, since it rolls on an event loop. But if a truncation has left the end in a gap,
+     * no flush is due, and only the closing entry tells that gap from a loss. */
+    const bool ends_in_gap =
+        !log->contiguous && rw_entry_end_offset(&old->batches.last) < atomic_load(&log->end);
+    const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail && !ends_in_gap;
+    const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
+    /* Without a manifest, a segment that lacks its batch index passes for old data, and an end that
+     * a power failure has cost it for a gap. */
+    const bool needs_names = !is_brokers(log) && !log->contiguous;
+    rc = done || needs_names ? rw_log_sync_directory(log) : RW_OK;
+    if (rc)
+        return rc;
+    if (done && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
+        return rc;
+    if (defers)
+        rw_log_write_aborted_of(log, old);
+    rc = rw_log_reserve_segment(log);
+    if (!rc)
+        rc = spare ? rw_segment_use_spare(spare, log->dir, &log->config)
+                   : rw_segment_create(log, base, &log->config, &fresh);
+    if (rc == RW_E_NOT_FOUND)
+        return rw_log_fail(log, rc, "its directory was deleted or moved", base);
+    if (rc)
+        return rc == RW_E_IO ? rw_log_fail(log, rc, "creating a segment", base) : rc;
+    rw_log_lock(log);
+    old->sealed = true;
+    if (defers && old->synced == old->size)
+        old->synced--;
+    log->dir_changes++;
+    rw_log_push_segment(log, fresh);
+    rw_log_unlock(log);
+    rw_segment_deactivate(old);
+    /* A flush that ran meanwhile took it for the active segment. */
+    if (!defers && !done && is_flushed(log, old) && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
+        return rc;
+    /* It can be had again by reading the log: a full disk must not stop the roll that retention
+     * needs to free space. */
+    rc = rw_log_write_snapshot(log, base, false);
+    if (rc)
+        rw_diag(log->env->diag, RW_WARN, "log", "no producer snapshot at roll",
+                rw_kv_str("dir", log->dir), rw_kv_int("offset", base), rw_kv_code("error", rc));
+    return RW_OK;
+}
+
+/* `spare` becomes the new segment; NULL: one is created. After a failure the old segment may grow,
+ * so no later closing entry must name that base. */
+static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
+{
+    const int rc = try_roll(log, base, spare);
+    rw_log_lock(log);
+    rw_log_active(log)->next_base = 0;
+    rw_log_unlock(log);
+    return rc;
+}
+
+int rw_log_roll_at(struct rw_log *log, int64_t base)
+{
+    return roll_to(log, base, NULL);
+}
+
+/* Sealing frees the old segment's reserve for anybody to take, so the new one comes first. */
+int rw_log_roll_with_reserve(struct rw_log *log, int64_t base)
+{
+    struct rw_segment *spare = NULL;
+    /* After any other error the roll goes on without a reserve, and reports what is wrong. */
+    if (log->config.keep_reserved &&
+        rw_segment_create_spare(log, base, &log->config, RESERVE_BYTES, &spare) == RW_E_FULL)
+        return RW_E_FULL;
+    int rc = roll_to(log, base, spare);
+    if (spare && spare != rw_log_active(log))
+        rw_segment_discard_spare(spare, log->dir);
+    return rc;
+}
+
+int rw_log_roll(struct rw_log *log)
+{
+    if (atomic_load(&log->state))
+        return RW_E_OFFLINE;
+    if (log->read_only)
+        return RW_E_PERM;
+    if (rw_log_active(log)->size == 0)
+        return RW_OK;
+    return rw_log_roll_with_reserve(log, atomic_load(&log->end));
+}
