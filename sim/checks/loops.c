@@ -5,7 +5,7 @@
  * the restoration of a corrupt header.
  */
 #include "log/write/gather.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/cluster/node.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */

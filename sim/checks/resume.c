@@ -1,6 +1,6 @@
 /* What lies below a resume point is never read again, so it must be on the disk for sure. */
 #include <inttypes.h>
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/cluster/node.h"
 
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's names */

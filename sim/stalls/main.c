@@ -3,7 +3,7 @@
 #include <string.h>
 #include "base/assert.h"
 #include "broker/partition/partitions.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/clients/work.h"
 #include "sim/stalls/moves.h"
 #include "sim/stalls/rig.h"

@@ -179,7 +179,7 @@ static int64_t committed_in_files(struct rollway_log *log, int64_t high_watermar
     struct rw_uuid id;
     int32_t partition;
     return rw_name_partition(strrchr(log->dir, '/') + 1, topic, &partition) &&
-                   rw_log_dir_topic_id(log->env, log->dir, &id) == RW_OK
+                   rw_partition_meta_load(log->env, log->dir, &id) == RW_OK
                ? rw_journal_entries_cover(&log->inventory.journal, id, partition, high_watermark)
                : 0;
 }

@@ -5,7 +5,7 @@
  * Invariants: there is always at least one segment and the last one is active; start <= end;
  * durable <= end; after `state` left RW_OK nothing is written any more.
  */
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,8 +15,8 @@
 #include "log/format/checkpoint.h"
 #include "log/recovery/create.h"
 #include "log/descriptors.h"
-#include "log/segment/file_budget.h"
 #include "log/read/tail.h"
+#include "log/format/partition_meta.h"
 
 void rw_log_config_init(struct rw_log_config *c)
 {
@@ -41,68 +41,6 @@ void rw_log_config_init(struct rw_log_config *c)
         .cleanup_delete = true,
         .zeros_ahead_bytes = 256 << 10,
     };
-}
-
-int rw_log_fail(struct rw_log *log, int code, const char *what, int64_t offset)
-{
-    int expected = RW_OK;
-    if (atomic_compare_exchange_strong(&log->state, &expected, code))
-        rw_diag(log->env->diag, RW_ERROR, "log", "the log goes offline", rw_kv_str("dir", log->dir),
-                rw_kv_str("while", what), rw_kv_int("offset", offset), rw_kv_code("error", code));
-    /* RW_E_FULL is a promise that nothing was done and the log stays online: to be tried again. */
-    return code == RW_E_FULL ? RW_E_IO : code;
-}
-
-void rw_log_take_token(struct rw_log *log)
-{
-    /* Without a limit: who has the token is in a sync and will come back. */
-    while (log->flushing)
-        (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex, -1);
-    log->flushing = true;
-}
-
-void rw_log_give_token(struct rw_log *log)
-{
-    log->flushing = false;
-    log->env->sync->broadcast(log->env->sync, log->flushed);
-}
-
-size_t rw_log_segment_at(const struct rw_log *log, int64_t offset)
-{
-    size_t lo = 0, hi = log->segments_n;
-    while (hi - lo > 1) {
-        size_t mid = lo + (hi - lo) / 2;
-        if (log->segments[mid]->base <= offset)
-            lo = mid;
-        else
-            hi = mid;
-    }
-    return lo;
-}
-
-static int grow(struct rw_segment ***list, size_t n, size_t *cap)
-{
-    struct rw_segment **p = rw_array_grow(*list, n, cap, sizeof(struct rw_segment *));
-    if (!p)
-        return RW_E_NOMEM;
-    *list = p;
-    return RW_OK;
-}
-
-int rw_log_reserve_segment(struct rw_log *log)
-{
-    rw_log_lock(log);
-    int rc = grow(&log->segments, log->segments_n, &log->segments_cap);
-    rw_log_unlock(log);
-    return rc;
-}
-
-void rw_log_push_segment(struct rw_log *log, struct rw_segment *segment)
-{
-    RW_ASSERT(log->segments_n < log->segments_cap);
-    RW_ASSERT(!log->segments_n || rw_log_active(log)->base < segment->base);
-    log->segments[log->segments_n++] = segment;
-    log->bytes += segment->size;
 }
 
 static void log_free(struct rw_log *log)
@@ -335,140 +273,9 @@ int rw_log_settle(struct rw_log *log)
     return rc;
 }
 
-int rw_log_destroy(struct rw_log *log)
-{
-    const struct rw_env *env = log->env;
-    struct rw_path dir;
-    int n = snprintf(dir.s, sizeof(dir.s), "%s", log->dir);
-    (void)rw_log_close(log, false); /* nothing of it is to be kept */
-    return n > 0 && (size_t)n < sizeof(dir.s) ? rw_log_remove(env, dir.s) : (int)RW_E_TOO_BIG;
-}
-
-int64_t rw_log_start(const struct rw_log *log)
-{
-    return atomic_load(&log->start);
-}
-
-int64_t rw_log_end(const struct rw_log *log)
-{
-    return atomic_load(&log->end);
-}
-
 void rw_log_become_replica(struct rw_log *log)
 {
     log->is_replica = true;
-}
-
-bool rw_log_is_contiguous(const struct rw_log *log)
-{
-    return atomic_load(&log->contiguous);
-}
-
-int64_t rw_log_durable(const struct rw_log *log)
-{
-    return atomic_load(&log->durable);
-}
-
-/* Taking the mutex changes nothing that a caller of a const function could see. */
-static struct rw_log *unconst(const struct rw_log *log)
-{
-    union {
-        const struct rw_log *in;
-        struct rw_log *out;
-    } u = {.in = log};
-    return u.out;
-}
-
-int64_t rw_log_recovery_point(const struct rw_log *log)
-{
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    int64_t point = atomic_load(&l->durable);
-    if (l->deleted_unsynced.first < point)
-        point = l->deleted_unsynced.first;
-    rw_log_unlock(l);
-    return point;
-}
-
-uint64_t rw_log_bytes(const struct rw_log *log)
-{
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    uint64_t bytes = l->bytes;
-    rw_log_unlock(l);
-    return bytes;
-}
-
-uint64_t rw_log_cut_bytes(const struct rw_log *log)
-{
-    return log->cut_bytes;
-}
-
-size_t rw_log_segments(const struct rw_log *log)
-{
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    size_t n = l->segments_n;
-    rw_log_unlock(l);
-    return n;
-}
-
-int32_t rw_log_descriptors(uint64_t segments)
-{
-    enum { MOST = RW_LOG_FILES + RW_IDLE_FILES_MAX + RW_DIRTY_FILES_MAX };
-    return segments < MOST / RW_LOG_FILES ? (int32_t)segments * RW_LOG_FILES : MOST;
-}
-
-bool rw_log_wants_flush(const struct rw_log *log)
-{
-    return rw_file_cache_dirty(log->files) > RW_DIRTY_FILES_MAX - 2 * RW_LOG_FILES;
-}
-
-bool rw_log_has_room_to_roll(const struct rw_log *log)
-{
-    return rw_file_cache_dirty(log->files) <= RW_DIRTY_FILES_MAX - RW_LOG_FILES;
-}
-
-struct rw_file *rw_log_segment_file(const struct rw_log *log, size_t i, int64_t *ret_base)
-{
-    *ret_base = log->segments[i]->base;
-    return log->segments[i]->file;
-}
-
-int32_t rw_log_latest_epoch(const struct rw_log *log)
-{
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    int32_t epoch = rw_epochs_latest(&l->epochs);
-    rw_log_unlock(l);
-    return epoch;
-}
-
-void rw_log_epoch_end(struct rw_log *log, int32_t epoch, int32_t *ret_epoch, int64_t *ret_end)
-{
-    rw_log_lock(log);
-    rw_epochs_end_of(&log->epochs, epoch, atomic_load(&log->end), ret_epoch, ret_end);
-    rw_log_unlock(log);
-}
-
-int64_t rw_log_first_txn(const struct rw_log *log)
-{
-    return rw_producers_first_txn(&log->producers);
-}
-
-struct rw_uuid rw_log_topic_id(const struct rw_log *log)
-{
-    return log->topic_id;
-}
-
-const char *rw_log_dir(const struct rw_log *log)
-{
-    return log->dir;
-}
-
-int rw_log_state(const struct rw_log *log)
-{
-    return atomic_load(&log->state);
 }
 
 void rw_log_configure(struct rw_log *log, const struct rw_log_config *config)

@@ -59,7 +59,7 @@ static int see_directory(void *arg, const char *name)
     if (strlen(name) >= sizeof(topic) || strcmp(name, RW_METALOG_NAME) == 0 ||
         !rw_name_partition(name, topic, &log.partition) ||
         rw_path_join(&path, s->dir, name, NULL) ||
-        rw_log_dir_topic_id(s->env, path.s, &log.topic_id))
+        rw_partition_meta_load(s->env, path.s, &log.topic_id))
         return RW_OK; /* a broker reports the records of such a directory */
     log.topic = rw_str(topic);
     if (!rw_salvage_lacks(&s->image, &log))

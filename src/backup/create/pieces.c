@@ -406,7 +406,7 @@ int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir)
     struct rw_taken_log taken = {.log.name = RW_BACKUP_METADATA_LOG};
     struct rw_metalog m;
     struct rw_buf all = {0};
-    int rc = rw_log_dir_topic_id(c->files->env, dir, &taken.log.topic_id);
+    int rc = rw_partition_meta_load(c->files->env, dir, &taken.log.topic_id);
     if (rc && rc != RW_E_NOT_FOUND)
         return rw_cluster_copy_cannot_write(c, rc);
     rc = rw_metalog_inspect(&m, c->files->env, c->stage.s, &all);

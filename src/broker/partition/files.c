@@ -301,7 +301,7 @@ static int destroy_unopened(const struct rw_partition *p)
 {
     const struct rw_env *env = p->shard->env;
     struct rw_uuid id;
-    int rc = rw_log_dir_topic_id(env, p->dir, &id);
+    int rc = rw_partition_meta_load(env, p->dir, &id);
     if (rc == RW_OK && !rw_uuid_eq(id, p->topic_id)) {
         rw_diag(env->diag, RW_WARN, "partition", "directory of an unknown topic, left alone",
                 rw_kv_str("dir", p->dir));

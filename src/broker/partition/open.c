@@ -20,7 +20,7 @@ static int forget_namesake(struct rw_partition *p)
     /* Made by a change, and the broker died before the directory was there. A summary is of this
      * very topic, so with one it is only the file that is lost. */
     if (!p->found.is_new && !p->found.is_summarized &&
-        rw_log_dir_topic_id(p->shard->env, p->dir, &id) == RW_E_NOT_FOUND)
+        rw_partition_meta_load(p->shard->env, p->dir, &id) == RW_E_NOT_FOUND)
         p->found.is_new = true;
     int rc = RW_OK;
     for (int i = 0; p->found.is_new && i < RW_CHECKPOINTS && rc == RW_OK; i++)
@@ -33,7 +33,7 @@ static int set_namesake_aside(const struct rw_partition *p)
 {
     struct rw_uuid id;
     const int rc =
-        p->found.is_new ? rw_log_dir_topic_id(p->shard->env, p->dir, &id) : RW_E_NOT_FOUND;
+        p->found.is_new ? rw_partition_meta_load(p->shard->env, p->dir, &id) : RW_E_NOT_FOUND;
     if (rc || rw_uuid_eq(id, p->topic_id))
         return rc == RW_E_IO ? rc : RW_OK;
     return rw_log_set_aside(p->shard->env, p->dir);
@@ -184,7 +184,7 @@ static void try_open(struct rw_partition *p)
         p->work.code =
             rw_log_open_hinted(p->shard->env, p->dir, &p->work.config, &args, &hints, &p->work.log);
     if (p->work.code == RW_E_INVAL &&
-        rw_log_dir_topic_id(p->shard->env, p->dir, &p->work.other_id) == RW_E_IO)
+        rw_partition_meta_load(p->shard->env, p->dir, &p->work.other_id) == RW_E_IO)
         p->work.code = RW_E_IO;
     if (p->work.code == RW_OK)
         p->work.code = check_end(p, p->work.log);

@@ -124,7 +124,7 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
                               int32_t partition)
 {
     struct rw_uuid id;
-    const int rc = rw_log_dir_topic_id(s->env, path, &id);
+    const int rc = rw_partition_meta_load(s->env, path, &id);
     const bool in_cluster = rc == RW_OK && s->config->is_clustered;
     const bool lacks_id =
         rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT || rc == RW_E_UNSUPPORTED || rc == RW_E_IO;

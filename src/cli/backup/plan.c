@@ -7,7 +7,8 @@
 #include "log/format/checkpoint.h"
 #include "log/compact/compact.h"
 #include "log/descriptors.h"
-#include "log/recovery/missing.h"
+#include "log/follow/refresh.h"
+#include "log/state/damage.h"
 #include "log/segment/scan.h"
 #include "metalog/control.h"
 #include "os/machine.h"
@@ -129,7 +130,7 @@ static int count_damaged_snapshots(struct rw_backup_plan *p)
 static struct rw_uuid topic_id_in(const char *dir)
 {
     struct rw_uuid id;
-    return rw_log_dir_topic_id(rw_os_env(), dir, &id) ? (struct rw_uuid){0} : id;
+    return rw_partition_meta_load(rw_os_env(), dir, &id) ? (struct rw_uuid){0} : id;
 }
 
 int rw_backup_plan_make(struct rw_log_home *home, const char *dir, struct rw_backup_plan *p)

@@ -14,7 +14,8 @@
 #include "cli/log/common.h"
 #include "lib/lib.h"
 #include "log/format/checkpoint.h"
-#include "log/recovery/missing.h"
+#include "log/follow/refresh.h"
+#include "log/state/damage.h"
 #include "os/os.h"
 
 bool rw_log_is_data_dir(const char *dir)
@@ -81,7 +82,7 @@ static bool would_lose_its_start(const struct rw_log_beside *log)
 {
     struct rw_uuid id;
     return log->partition && log->start > 0 && strcmp(log->name, RW_METADATA_LOG_NAME) != 0 &&
-           rw_log_dir_topic_id(rw_os_env(), log->real.s, &id) == RW_E_NOT_FOUND &&
+           rw_partition_meta_load(rw_os_env(), log->real.s, &id) == RW_E_NOT_FOUND &&
            rw_log_is_log_dir(log->real.s);
 }
 

@@ -17,7 +17,8 @@
 #include "log/descriptors.h"
 #include "log/log.h"
 #include "log/format/close_mark.h"
-#include "log/recovery/missing.h"
+#include "log/follow/refresh.h"
+#include "log/state/damage.h"
 #include "os/machine.h"
 #include "os/os.h"
 

@@ -10,7 +10,7 @@ static bool has_entries(const struct rw_journal_entries *journal, const char *di
 {
     const struct rw_journal_entry *first;
     struct rw_uuid topic_id;
-    return journal->n > 0 && rw_log_dir_topic_id(rw_os_env(), dir, &topic_id) == RW_OK &&
+    return journal->n > 0 && rw_partition_meta_load(rw_os_env(), dir, &topic_id) == RW_OK &&
            rw_journal_entries_of(journal, topic_id, partition, &first) > 0;
 }
 

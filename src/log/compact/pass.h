@@ -4,7 +4,7 @@
 #include "base/order.h"
 #include "log/compact/compact.h"
 #include "log/compact/filter.h"
-#include "log/handle.h"
+#include "log/compact/files.h"
 
 struct rw_source {
     struct rw_segment *segment; /* referenced until its group is done */

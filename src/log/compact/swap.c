@@ -14,7 +14,7 @@
  * The directory is synced between the steps. A read-only log reads N.log.swap where there is one.
  */
 #include "log/format/checkpoint.h"
-#include "log/handle.h"
+#include "log/compact/files.h"
 
 int rw_log_rename_segment(const struct rw_log *log, int64_t base, const char *old_suffix,
                           const char *new_suffix)

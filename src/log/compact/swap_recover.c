@@ -5,7 +5,7 @@
  *   its sources are complete   they stay, and the swap file becomes N.log.damaged
  *   some are gone already      it is used, and the remaining ones become *.log.replaced
  */
-#include "log/handle.h"
+#include "log/compact/files.h"
 
 #define SCAN_BYTES (256u << 10)
 

@@ -18,8 +18,10 @@
 
 #include "log/datadir/identity.h"
 #include "log/log.h"
+#include "log/format/partition_meta.h"
+#include "log/format/path.h"
+#include "log/recovery/create.h"
 
-#define RW_LOCK_NAME           ".lock"
 #define RW_CLEAN_NAME          ".kafka_cleanshutdown"
 #define RW_RECOVERY_NAME       "recovery-point-offset-checkpoint"
 #define RW_START_NAME          "log-start-offset-checkpoint"
@@ -58,6 +60,7 @@ RW_MUST int rw_log_dir_open_if(const struct rw_env *env, const char *path,
 void rw_log_dir_identity(const struct rw_log_dir *d, struct rw_log_dir_identity *ret_identity);
 /* Before a log in it first counts on a bucket: from then on older releases refuse it. Blocks. */
 RW_MUST int rw_log_dir_mark_cold(struct rw_log_dir *d);
+struct rw_dir_syncs *rw_log_dir_syncs(struct rw_log_dir *d);
 const char *rw_log_dir_path(const struct rw_log_dir *d);
 /* True when the last owner shut down cleanly. The mark is removed by open. */
 bool rw_log_dir_was_clean(const struct rw_log_dir *d);
@@ -86,9 +89,6 @@ RW_MUST int rw_log_dir_partitions(struct rw_log_dir *d,
                                   int (*each)(void *arg, const char *topic, int32_t partition,
                                               const char *path),
                                   void *arg);
-/* The topic id in a partition directory's partition.metadata. RW_E_NOT_FOUND: it has none. */
-RW_MUST int rw_log_dir_topic_id(const struct rw_env *env, const char *path,
-                                struct rw_uuid *ret_topic_id);
 /* Removes what an unfinished rw_log_remove() left under the second name. (remove.c) */
 RW_MUST int rw_log_finish_remove(const struct rw_env *env, const char *dir);
 /* For the mark: with it Apache Kafka knows that nothing was lost since the broker registered

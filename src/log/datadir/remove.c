@@ -9,7 +9,7 @@
 #include "log/format/checkpoint.h"
 #include "log/datadir/dir.h"
 #include "log/format/path.h"
-#include "log/handle.h"
+#include "log/write/write.h"
 
 struct removal {
     const struct rw_env *env;
@@ -56,19 +56,6 @@ int rw_log_finish_remove(const struct rw_env *env, const char *dir)
     return remove_dir(env, dir, false);
 }
 
-int rw_log_name_aside(const char *dir, struct rw_uuid uuid, const char *suffix,
-                      struct rw_path *ret_path)
-{
-    enum { KEPT_MAX = 255 - (RW_UUID_TEXT_SIZE - 1) - (sizeof(".-delete") - 1) };
-    const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
-    const size_t cut = strlen(name) > KEPT_MAX ? strlen(name) - KEPT_MAX : 0;
-    char id[RW_UUID_TEXT_SIZE];
-    rw_uuid_format(uuid, id);
-    int n = snprintf(ret_path->s, sizeof(ret_path->s), "%.*s%s.%s-%s", (int)(name - dir), dir,
-                     name + cut, id, suffix);
-    return n > 0 && (size_t)n < sizeof(ret_path->s) ? RW_OK : RW_E_TOO_BIG;
-}
-
 static int name_aside(const struct rw_env *env, const char *dir, const char *suffix,
                       struct rw_path *ret_path)
 {
@@ -105,4 +92,13 @@ int rw_log_remove(const struct rw_env *env, const char *dir)
     if (!rc)
         rc = vfs->ops->sync_dir(vfs, parent.s);
     return rc ? rc : remove_dir(env, doomed.s, false);
+}
+
+int rw_log_destroy(struct rw_log *log)
+{
+    const struct rw_env *env = log->env;
+    struct rw_path dir;
+    int n = snprintf(dir.s, sizeof(dir.s), "%s", log->dir);
+    (void)rw_log_close(log, false); /* nothing of it is to be kept */
+    return n > 0 && (size_t)n < sizeof(dir.s) ? rw_log_remove(env, dir.s) : (int)RW_E_TOO_BIG;
 }

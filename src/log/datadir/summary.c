@@ -12,28 +12,11 @@
 
 #include "base/crc32c.h"
 #include "base/order.h"
-#include "log/handle.h"
+#include "log/write/write.h"
 
 void rw_log_summary_init(struct rw_log_summary *s)
 {
     *s = (struct rw_log_summary){.start_epoch = -1, .latest_epoch = -1, .oldest_ms = INT64_MAX};
-}
-
-/* As retention sees it (retain.c). An index may have said so: it is looked at again before it
- * counts. */
-int64_t rw_log_newest_ms(struct rw_log *log, const struct rw_segment *s)
-{
-    struct rw_path path;
-    struct rw_stat st;
-    rw_log_lock(log);
-    const int64_t newest = s->max_timestamp;
-    rw_log_unlock(log);
-    if (newest >= 0)
-        return newest;
-    if (rw_path_of(&path, log->dir, s->base, RW_SUFFIX_LOG, NULL) == RW_OK &&
-        log->env->vfs->ops->stat(log->env->vfs, path.s, &st) == RW_OK)
-        return st.mtime_ms;
-    return INT64_MAX;
 }
 
 void rw_log_summarize(struct rw_log *log, struct rw_log_summary *ret_summary)

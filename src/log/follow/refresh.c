@@ -12,10 +12,10 @@
 
 #include "base/mem.h"
 #include "base/order.h"
-#include "log/recovery/missing.h"
 #include "log/descriptors.h"
 #include "log/datadir/inventory.h"
 #include "log/read/reader_index.h"
+#include "log/recovery/recovery.h"
 
 enum { CHUNK = 64 << 10 };
 

@@ -99,6 +99,22 @@ int rw_file_remove_in(const struct rw_env *env, const char *dir, const char *nam
     return rc ? rc : env->vfs->ops->sync_dir(env->vfs, dir);
 }
 
+int rw_copy_bytes(struct rw_file *source, uint64_t from, uint64_t to, struct rw_file *target,
+                  uint64_t *at)
+{
+    enum { COPY_BYTES = 256 << 10 };
+    uint8_t *room = rw_alloc(COPY_BYTES);
+    int rc = room ? RW_OK : RW_E_NOMEM;
+    for (size_t n = 0; from < to && !rc; from += n, *at += n) {
+        rc = rw_file_read_at(source, from, room, to - from < COPY_BYTES ? to - from : COPY_BYTES,
+                             &n);
+        if (!rc)
+            rc = n ? rw_file_write_at(target, *at, room, n) : RW_E_SHORT;
+    }
+    rw_free(room);
+    return rc;
+}
+
 bool rw_file_is_in(const struct rw_env *env, const char *dir, const char *name)
 {
     struct rw_path path;

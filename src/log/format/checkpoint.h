@@ -24,6 +24,10 @@ RW_MUST int rw_file_load(const struct rw_env *env, const char *path, struct rw_b
 RW_MUST int rw_file_remove(const struct rw_env *env, const char *path);
 /* The same for dir/name, and syncs the directory. */
 RW_MUST int rw_file_remove_in(const struct rw_env *env, const char *dir, const char *name);
+/* Copies [from, to) of a file to *at in another, and moves *at. RW_E_SHORT: the first ends before.
+ */
+RW_MUST int rw_copy_bytes(struct rw_file *source, uint64_t from, uint64_t to,
+                          struct rw_file *target, uint64_t *at);
 bool rw_file_is_in(const struct rw_env *env, const char *dir, const char *name);
 /* Opens or creates dir/name, and locks it. RW_E_LOCKED: another process has. The caller closes what
  * it finds in *ret_file, also after a failure. */
@@ -49,3 +53,7 @@ void rw_checkpoint_add_checksum(struct rw_buf *text);
 /* Takes a line "topic partition offset" apart: it ends behind the topic then. RW_E_CORRUPT: it is
  * none. */
 RW_MUST int rw_checkpoint_line(char *line, int32_t *ret_partition, int64_t *ret_offset);
+
+/* kafka_cleaner_checkpoint.c. Up to where Kafka has compacted the log in this directory; -1: not at
+ * all. RW_E_NOMEM. */
+RW_MUST int rw_kafka_cleaned(const struct rw_env *env, const char *log_dir, int64_t *ret_offset);

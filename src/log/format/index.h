@@ -112,10 +112,6 @@ struct rw_offset_entry rw_offset_entry_decode(const uint8_t *p);
 /* Number of leading entries that can be right: ascending, inside [0, size). Equal to `n` when
  * fine. */
 uint32_t rw_offset_index_valid(const uint8_t *p, uint32_t n, uint64_t size);
-/* Does the entry point at a batch that ends with its offset, or (a follower of Apache Kafka writes
- * one entry for all that it appends at once) at the first of several that do? */
-bool rw_offset_entry_is_true(struct rw_offset_entry e, int64_t base, struct rw_file *log,
-                             uint64_t size);
 
 /* ---- time index (index_time.c) ---- */
 

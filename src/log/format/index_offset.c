@@ -7,8 +7,6 @@
  */
 #include "log/format/index.h"
 
-#include "log/segment/scan.h"
-
 void rw_offset_entry_encode(struct rw_offset_entry e, uint8_t ret_bytes[RW_OFFSET_ENTRY_SIZE])
 {
     rw_store_be32(ret_bytes, (uint32_t)e.relative);
@@ -31,20 +29,4 @@ uint32_t rw_offset_index_valid(const uint8_t *p, uint32_t n, uint64_t size)
         before = e;
     }
     return n;
-}
-
-bool rw_offset_entry_is_true(struct rw_offset_entry e, int64_t base, struct rw_file *log,
-                             uint64_t size)
-{
-    uint8_t room[4 * RW_BATCH_HEADER_SIZE];
-    struct rw_scan scan;
-    int64_t last = -1;
-    if (e.position < 0)
-        return false;
-    rw_scan_init(&scan, log, (uint64_t)e.position, size, room, sizeof(room));
-    rw_scan_expect(&scan, base, INT64_MAX, false);
-    while (last < base + e.relative && rw_scan_next(&scan) == 1)
-        last = rw_batch_last_offset(&scan.batch);
-    rw_scan_deinit(&scan);
-    return last == base + e.relative;
 }

@@ -4,12 +4,12 @@
  *     version: 0
  *     topic_id: <22 characters of base64>
  */
-#include "log/datadir/dir.h"
-#include "log/handle.h"
+#include "log/format/partition_meta.h"
 
 #include <string.h>
 
 #include "log/format/checkpoint.h"
+#include "log/format/path.h"
 
 static const char version_line[] = "version: 0\n";
 static const char id_field[] = "topic_id: ";
@@ -64,9 +64,4 @@ int rw_partition_meta_write(const struct rw_env *env, const char *dir, struct rw
                     : rw_file_replace(env, path.s, text.p, text.n, true);
     rw_buf_deinit(&text);
     return rc;
-}
-
-int rw_log_dir_topic_id(const struct rw_env *env, const char *path, struct rw_uuid *ret_topic_id)
-{
-    return rw_partition_meta_load(env, path, ret_topic_id);
 }

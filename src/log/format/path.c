@@ -82,3 +82,16 @@ bool rw_name_partition(const char *name, char *ret_topic, int32_t *ret_partition
     *ret_partition = (int32_t)v;
     return true;
 }
+
+int rw_log_name_aside(const char *dir, struct rw_uuid uuid, const char *suffix,
+                      struct rw_path *ret_path)
+{
+    enum { KEPT_MAX = 255 - (RW_UUID_TEXT_SIZE - 1) - (sizeof(".-delete") - 1) };
+    const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
+    const size_t cut = strlen(name) > KEPT_MAX ? strlen(name) - KEPT_MAX : 0;
+    char id[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(uuid, id);
+    int n = snprintf(ret_path->s, sizeof(ret_path->s), "%.*s%s.%s-%s", (int)(name - dir), dir,
+                     name + cut, id, suffix);
+    return n > 0 && (size_t)n < sizeof(ret_path->s) ? RW_OK : RW_E_TOO_BIG;
+}

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "base/code.h"
+#include "base/uuid.h"
 
 struct rw_path {
     char s[4096];
@@ -23,6 +24,7 @@ struct rw_path {
 #define RW_SUFFIX_REMOVED      ".removed"
 #define RW_SUFFIX_CUT          ".cut"
 #define RW_SUFFIX_SPLICED      ".spliced"
+#define RW_LOCK_NAME           ".lock"
 #define RW_EPOCHS_NAME         "leader-epoch-checkpoint"
 #define RW_METADATA_NAME       "partition.metadata"
 #define RW_CONTIGUOUS_NAME     ".rollway-contiguous"
@@ -43,3 +45,7 @@ bool rw_name_ends(const char *name, const char *suffix);
 bool rw_name_parse(const char *name, int64_t *ret_offset, const char **ret_suffix);
 /* Splits "topic-3" at its last dash. topic must hold strlen(name) + 1 bytes. */
 bool rw_name_partition(const char *name, char *ret_topic, int32_t *ret_partition);
+
+/* TOPIC-PARTITION.ID-SUFFIX. A name that would be too long loses its start. */
+RW_MUST int rw_log_name_aside(const char *dir, struct rw_uuid uuid, const char *suffix,
+                              struct rw_path *ret_path);

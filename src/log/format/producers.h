@@ -102,3 +102,6 @@ int64_t rw_producers_first_txn(const struct rw_producers *ps);
 void rw_producers_snapshot_encode(const struct rw_producers *ps, struct rw_buf *out);
 /* Replaces the state. RW_E_CORRUPT, RW_E_UNSUPPORTED (version), RW_E_NOMEM: the state is empty. */
 RW_MUST int rw_producers_snapshot_decode(struct rw_producers *ps, struct rw_slice bytes);
+
+/* rw_producers_snapshot_encode(), with an entry for each batch of a producer. */
+void rw_producers_snapshot_encode_all(const struct rw_producers *ps, struct rw_buf *out);

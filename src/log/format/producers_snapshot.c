@@ -11,7 +11,7 @@
  * Before the first segment of a tiered log, a producer has an entry for each of its last batches,
  * oldest first: they cannot be recalled from the log.
  */
-#include "log/format/producers_snapshot.h"
+#include "log/format/producers.h"
 
 #include "base/bytes.h"
 #include "base/crc32c.h"

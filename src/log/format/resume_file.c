@@ -13,7 +13,7 @@
  *             their last batches, of which a snapshot has only one: producer id 8, count 1, and for
  *             each last_sequence 4, offset_delta 4, last_offset 8, timestamp 8
  */
-#include "log/handle.h"
+#include "log/format/resume_file.h"
 
 #include "base/crc32c.h"
 
@@ -32,12 +32,12 @@ static void encode_batches(const struct rw_producer *p, struct rw_buf *out)
     }
 }
 
-void rw_resume_encode_state(const struct rw_log *log, struct rw_resume_point *p)
+void rw_resume_encode_state(const struct rw_txn_index *aborted, const struct rw_producers *ps,
+                            struct rw_resume_point *p)
 {
-    const struct rw_producers *ps = &log->producers;
     struct rw_buf *out = &p->file;
     (void)rw_buf_extend(out, HEAD);
-    rw_txn_index_encode(&rw_log_active(log)->aborted, out);
+    rw_txn_index_encode(aborted, out);
     p->aborted.n = out->n - HEAD;
     rw_producers_snapshot_encode(ps, out);
     p->snapshot.n = out->n - HEAD - p->aborted.n;

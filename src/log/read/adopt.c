@@ -5,16 +5,6 @@
  */
 #include "log/read/walk.h"
 
-void rw_log_note_adopted(struct rw_log *log)
-{
-    int64_t from = RW_NONE_INDEXED;
-    rw_log_lock(log);
-    for (size_t i = log->segments_n; i > 0 && log->segments[i - 1]->batches.is_complete; i--)
-        from = i == 1 ? 0 : log->segments[i - 1]->base;
-    rw_log_unlock(log);
-    rw_log_note_number(log, &log->manifest.indexed_from, from);
-}
-
 /* False: there is nothing to do, or no way to do it. */
 static bool begin_adoption(struct rw_walk *w, bool only_old)
 {
@@ -63,9 +53,4 @@ int rw_log_adopt(struct rw_log *log, struct rw_segment *s, bool only_old)
     if (!rc)
         rw_log_note_adopted(log);
     return rc == RW_E_FULL ? RW_OK : rc; /* the headers must still ascend (scan.c) */
-}
-
-bool rw_log_has_adopted(const struct rw_log *log)
-{
-    return atomic_load(&log->has_adopted);
 }

@@ -8,7 +8,7 @@
  * to its batch. Of the active segment the number of entries in the files stays, because the
  * writer's next ones go behind them.
  */
-#include "log/handle.h"
+#include "log/read/read.h"
 
 #include <string.h>
 

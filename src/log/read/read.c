@@ -7,7 +7,7 @@
  * wanted offset, or the segment is scanned from its start. Damage between the hint and the offset
  * is stepped over when an intact batch with the offset lies behind it.
  */
-#include "log/handle.h"
+#include "log/read/read.h"
 
 #include "base/assert.h"
 #include "log/read/tail.h"
@@ -140,11 +140,6 @@ int rw_log_locate(struct rw_log *log, struct rw_segment *s, uint64_t size, int64
     return walk_from(log, s, size, below, offset, NULL, ret_locate);
 }
 
-int64_t rw_log_segment_end(const struct rw_log *log, size_t i)
-{
-    return i + 1 < log->segments_n ? log->segments[i + 1]->base : atomic_load(&log->end);
-}
-
 struct range_end {
     uint64_t at;
     bool more;           /* the limit ended it, not `below` or the segment */
@@ -253,26 +248,6 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     if (log->is_metadata || (!checks && !log->contiguous))
         rc = rw_log_check_headers(log, s, size, next, ret_range);
     return rc || !checks ? rc : rw_log_check_range(log, s, size, next, ret_range);
-}
-
-struct rw_segment *rw_log_hold(struct rw_log *log, int64_t offset, const struct rw_segment *after,
-                               uint64_t *ret_size, int64_t *ret_next, bool *ret_last)
-{
-    rw_log_lock(log);
-    size_t i = rw_log_segment_at(log, after && after->base > offset ? after->base : offset);
-    /* What followed a segment that was replaced may have been merged into its replacement. */
-    while (after && !after->replaced && i < log->segments_n &&
-           log->segments[i]->base <= after->base)
-        i++;
-    struct rw_segment *s = i < log->segments_n ? log->segments[i] : NULL;
-    if (s) {
-        rw_segment_ref(s);
-        *ret_size = s->size;
-        *ret_last = i + 1 == log->segments_n;
-        *ret_next = rw_log_segment_end(log, i);
-    }
-    rw_log_unlock(log);
-    return s;
 }
 
 static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,

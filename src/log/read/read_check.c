@@ -2,7 +2,7 @@
  * librdkafka checks no CRC by default, and no client can check a base offset or a leader epoch. So
  * a broker's log reads what it is about to hand out, unless checked.h knows it.
  */
-#include "log/handle.h"
+#include "log/read/read.h"
 
 enum { CHUNK_BYTES = 128 << 10, HEADERS_BYTES = 4 << 10 };
 

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "log/handle.h"
+#include "log/read/read.h"
 
 /* Adds entries for the batch at which the scan stands, if they are due. The timestamp is the
  * segment's largest up to and including that batch. */

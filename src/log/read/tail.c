@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/bisect.h"
 #include "base/huge.h"
-#include "log/handle.h"
+#include "log/read/read.h"
 
 enum {
     APPEND_BYTES_MAX = 32 << 10, /* more is cheaper to send from the file than to copy */

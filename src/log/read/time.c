@@ -2,7 +2,7 @@
  * Reading by time: which offset is the first at or after a timestamp, and which record is the
  * youngest. The time index leads to a batch, the records of that batch give the exact answer.
  */
-#include "log/handle.h"
+#include "log/read/read.h"
 
 #include "base/mem.h"
 

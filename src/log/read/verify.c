@@ -5,7 +5,7 @@
  * The checksum covers every intact batch without its base offset and leader epoch, in order, so
  * that replicas of one partition agree on it however their segments are cut.
  */
-#include "log/handle.h"
+#include "log/read/read.h"
 
 #include "base/mem.h"
 

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "log/handle.h"
+#include "log/read/read.h"
 
 enum rw_walk_mode {
     RW_WALK_LOOK,   /* writes no entry */

@@ -1,7 +1,7 @@
 /* See create.h. */
 #include "log/recovery/create.h"
 
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 /* Any sync that started after the log's directory was made covers its name. No log waits for
  * another log's sync, which may hang. */

@@ -3,15 +3,13 @@
 
 #include <stdatomic.h>
 
-#include "log/datadir/dir.h"
+#include "log/log.h"
 
 /* Numbers the syncs of a directory, so that logs which are created together can share one. */
 struct rw_dir_syncs {
     _Atomic uint64_t started;
     _Atomic uint64_t succeeded; /* the number of the one that succeeded last */
 };
-
-struct rw_dir_syncs *rw_log_dir_syncs(struct rw_log_dir *d);
 
 /* What a broker knows that saves syncs. */
 struct rw_log_hints {

@@ -3,7 +3,7 @@
  * checksum. It is used only for offsets that no entry covers, and only if it agrees with the
  * entries around them.
  */
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #include "base/order.h"
 

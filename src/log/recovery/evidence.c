@@ -1,43 +1,6 @@
 /* See evidence.h. */
 #include "log/recovery/evidence.h"
 
-#include "base/crc32c.h"
-#include "log/format/checkpoint.h"
-
-static int load_epochs(struct rw_log *log, struct rw_log_evidence *e)
-{
-    struct rw_path path;
-    struct rw_buf text = {0};
-    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &text);
-    if (!rc)
-        rc = rw_epochs_parse(&log->epochs, (const char *)text.p, text.n);
-    e->epochs_crc = rc ? RW_NO_EPOCHS_CRC : (int64_t)rw_crc32c(0, text.p, text.n);
-    e->first_epoch_start = log->epochs.n ? log->epochs.at[0].start : INT64_MAX;
-    log->epochs.dirty = rc && rc != RW_E_NOT_FOUND;
-    rw_buf_deinit(&text);
-    return rc != RW_E_NOT_FOUND && rw_read_has_failed(rc) ? rc : RW_OK;
-}
-
-/* Kafka's compaction leaves gaps, and knows nothing of our files. */
-static int allow_for_kafka(struct rw_log *log)
-{
-    int64_t cleaned;
-    int rc = rw_log_kafka_cleaned(log, &cleaned);
-    if (rc)
-        return rc;
-    if (cleaned >= 0 && cleaned != log->manifest.kafka_cleaned)
-        log->manifest.first = log->manifest.indexed_from = log->manifest.dropped_below = INT64_MAX;
-    rw_log_note_number(log, &log->manifest.kafka_cleaned, cleaned);
-    log->contiguous = rw_log_is_marked_contiguous(log);
-    if (cleaned >= 0 && !log->read_only)
-        rc = rw_log_unmark_contiguous(log);
-    if (cleaned >= 0 || log->config.cleanup_compact)
-        log->contiguous = false;
-    return rc;
-}
-
 static int examine_size(const struct rw_log_listing *l, struct rw_log_evidence *e)
 {
     struct rw_stat st = {0};
@@ -74,8 +37,8 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
     if (!rc && l->has_sync_point)
         rc = rw_log_read_old_sync_point(log, &e->synced);
     if (!rc)
-        rc = load_epochs(log, e);
+        rc = rw_log_load_epoch_checkpoint(log, e);
     if (!rc)
-        rc = allow_for_kafka(log);
+        rc = rw_log_allow_for_kafka(log);
     return rc || !log->is_served || e->manifest_state == RW_FILE_READABLE ? rc : examine_size(l, e);
 }

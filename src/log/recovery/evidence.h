@@ -1,7 +1,7 @@
 /* The first step of opening a log: reads the directory and the files beside the segments. */
 #pragma once
 
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "log/format/verdict.h"
 
 struct rw_log_listing {
@@ -30,6 +30,3 @@ RW_MUST int rw_log_revive_segments(struct rw_log_listing *listing, int64_t start
 RW_MUST int rw_log_gather_evidence(const struct rw_log_listing *listing,
                                    const struct rw_log_open_args *args,
                                    struct rw_log_evidence *evidence);
-/* manifest_file.c. After a crash, the first makes the second read what is on the disk. */
-RW_MUST int rw_log_drop_cached_manifest(struct rw_log *log);
-RW_MUST int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence);

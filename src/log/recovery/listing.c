@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/format/checkpoint.h"
-#include "log/datadir/dir.h"
 
 static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
 {

@@ -6,37 +6,12 @@
  * Apache Kafka's does not, and neither does a truncation inside of a gap. The manifest lists those
  * gaps too, for segments that have no closing entry.
  */
-#include "log/recovery/missing.h"
 
 #include "base/bisect.h"
 #include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/recovery/evidence.h"
 #include "log/recovery/recover_segment.h"
-
-void rw_log_forget_offsets(struct rw_log *log, struct rw_range range)
-{
-    rw_log_lock(log);
-    log->manifest_file.is_dirty |= rw_ranges_remove(&log->manifest.gaps, range);
-    rw_log_unlock(log);
-    rw_log_forget_damage(log, range);
-}
-
-bool rw_log_lacks(struct rw_log *log, const struct rw_segment *s, struct rw_range rest)
-{
-    rw_log_lock(log);
-    const bool is_whole = s->sealed ? s->is_whole : !log->contiguous;
-    rw_log_unlock(log);
-    return rest.from < rest.below && (!is_whole || rw_log_has_damage_in(log, rest));
-}
-
-int64_t rw_log_expected_first(struct rw_log *log)
-{
-    rw_log_lock(log);
-    const int64_t first = log->manifest_file.exists ? log->manifest.first : INT64_MAX;
-    rw_log_unlock(log);
-    return first;
-}
 
 /* ---- lost segments whose entries remain ---- */
 

@@ -25,14 +25,15 @@
  * torn. A read-only open changes nothing: the log ends before the first incomplete batch.
  */
 #include "base/order.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #include "log/format/checkpoint.h"
 #include "log/state/cut_file.h"
 #include "log/state/damage.h"
 #include "log/recovery/evidence.h"
-#include "log/format/producers_snapshot.h"
+#include "log/write/producers_tiered.h"
 #include "log/recovery/recover_segment.h"
+#include "log/retention/truncate.h"
 
 struct recovery {
     struct rw_log *log;

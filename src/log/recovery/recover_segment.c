@@ -19,7 +19,6 @@
 #include "log/format/checkpoint.h"
 #include "log/state/cut_file.h"
 #include "log/read/reader_index.h"
-#include "log/repair/substitute.h"
 #include "log/read/walk.h"
 
 #define PAGE_MAX (2u << 20)
@@ -42,6 +41,26 @@ static bool is_sealed(const struct pass *p)
 
 /* ---- walking ---- */
 
+static bool has_marker(const struct rw_txn_index *x, int64_t offset)
+{
+    const size_t i = rw_txn_index_find(x, offset);
+    return i < x->n && x->at[i].last_offset == offset;
+}
+
+/* Notes an abort marker that has no .txnindex file. */
+static void check_abort_is_indexed(struct rw_log *log, struct rw_segment *s, struct rw_scan *scan)
+{
+    const uint8_t *bytes;
+    int32_t coordinator_epoch;
+    const bool is_indexed =
+        s->may_be_unsynced ? has_marker(&s->aborted, scan->batch.base_offset) : s->has_txn_file;
+    if (is_indexed || s->aborted_lost_from != INT64_MAX)
+        return;
+    if (rw_scan_body(scan, &bytes) ||
+        rw_log_control_type(log, &scan->batch, bytes, &coordinator_epoch) == RW_CONTROL_ABORT)
+        s->aborted_lost_from = scan->batch.base_offset;
+}
+
 static int accept_batch(struct pass *p)
 {
     struct rw_scan *scan = &p->walk.scan;
@@ -52,7 +71,7 @@ static int accept_batch(struct pass *p)
         rw_segment_note(p->s, b, scan->at, p->log->config.index_interval_bytes);
     }
     if (rw_batch_is_control(b))
-        rw_log_check_abort_is_indexed(p->log, p->s, scan);
+        check_abort_is_indexed(p->log, p->s, scan);
     if (p->s->first_timestamp < 0 && scan->at == 0)
         p->s->first_timestamp = b->max_timestamp;
     if (b->max_timestamp > p->s->max_timestamp) {

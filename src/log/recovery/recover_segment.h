@@ -1,7 +1,7 @@
 /* What recover.c asks of one segment. */
 #pragma once
 
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 struct rw_segment_task {
     const struct rw_log_open_args *args;

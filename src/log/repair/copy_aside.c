@@ -2,7 +2,7 @@
  * Copies the end of a log into a directory beside it, before that end is cut. The copy is a log of
  * small segments without indexes, which `rollway log dump` reads.
  */
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #include "base/mem.h"
 #include "log/format/checkpoint.h"

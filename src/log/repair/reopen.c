@@ -5,7 +5,7 @@
 #include "log/format/checkpoint.h"
 #include "log/state/damage.h"
 #include "log/repair/splice.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 static int open_in_place_of(struct rw_log **log, struct rw_log_open_args args)
 {

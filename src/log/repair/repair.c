@@ -6,7 +6,7 @@
 #include "log/repair/repair.h"
 
 #include "log/format/checkpoint.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "log/repair/substitute.h"
 
 #define SCAN_BYTES (1u << 20)

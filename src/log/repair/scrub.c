@@ -3,7 +3,7 @@
 
 #include "base/order.h"
 #include "log/state/damage.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #define SCAN_BYTES (256u << 10)
 

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/format/checkpoint.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "log/repair/substitute.h"
 
 /* An open removes it, as every temporary file. */

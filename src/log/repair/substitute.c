@@ -1,11 +1,9 @@
 /* See substitute.h. */
 #include "log/repair/substitute.h"
 
-#include "base/mem.h"
 #include "base/order.h"
-#include "log/handle.h"
-
-enum { COPY_BYTES = 256 << 10 };
+#include "log/recovery/recovery.h"
+#include "log/format/checkpoint.h"
 
 /* Shortens the range to the leader epoch in which it begins. */
 static int32_t first_epoch(struct rw_log *log, struct rw_range *offsets)
@@ -68,21 +66,6 @@ int rw_substitute_lost(struct rw_log *log, const struct rw_segment *s, struct rw
         offsets.from = marker.below;
     }
     return rc ? rc : rw_substitute_empty(log, offsets, out);
-}
-
-int rw_copy_bytes(struct rw_file *source, uint64_t from, uint64_t to, struct rw_file *target,
-                  uint64_t *at)
-{
-    uint8_t *room = rw_alloc(COPY_BYTES);
-    int rc = room ? RW_OK : RW_E_NOMEM;
-    for (size_t n = 0; from < to && !rc; from += n, *at += n) {
-        rc = rw_file_read_at(source, from, room, to - from < COPY_BYTES ? to - from : COPY_BYTES,
-                             &n);
-        if (!rc)
-            rc = n ? rw_file_write_at(target, *at, room, n) : RW_E_SHORT;
-    }
-    rw_free(room);
-    return rc;
 }
 
 int rw_save_removed(struct rw_log *log, const struct rw_segment *s, uint64_t from, uint64_t to)

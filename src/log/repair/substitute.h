@@ -17,7 +17,3 @@ RW_MUST int rw_substitute_lost(struct rw_log *log, const struct rw_segment *s,
 /* Appends these bytes of the segment to its N.log.removed, durably. */
 RW_MUST int rw_save_removed(struct rw_log *log, const struct rw_segment *s, uint64_t from,
                             uint64_t to);
-/* Copies [from, to) of a file to *at in another, and moves *at. RW_E_SHORT: the first ends before.
- */
-RW_MUST int rw_copy_bytes(struct rw_file *source, uint64_t from, uint64_t to,
-                          struct rw_file *target, uint64_t *at);

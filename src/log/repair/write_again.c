@@ -2,7 +2,7 @@
 #include "log/repair/write_again.h"
 
 #include "base/mem.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 enum { CHUNK_BYTES = 256 << 10 };
 

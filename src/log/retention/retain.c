@@ -9,7 +9,7 @@
  * An index is a hint, and to delete on a hint is to lose data: a segment goes for its time when its
  * batches said so, in this process or when they were looked at for this (rw_log_check_times).
  */
-#include "log/handle.h"
+#include "log/compact/files.h"
 
 #include <string.h>
 
@@ -18,219 +18,14 @@
 #include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/retention/oldest.h"
-#include "log/format/producers_snapshot.h"
+#include "log/write/producers_tiered.h"
 #include "log/retention/tiered.h"
 #include "log/retention/trimmed.h"
-
-static int reserve_deleted(struct rw_log *log, size_t n)
-{
-    rw_log_lock(log);
-    int rc = RW_OK;
-    if (log->deleted_n + n > log->deleted_cap) {
-        size_t cap = log->deleted_n + n + 8;
-        struct rw_segment **p = rw_realloc_array(log->deleted, cap, sizeof(struct rw_segment *));
-        if (p) {
-            log->deleted = p;
-            log->deleted_cap = cap;
-        } else {
-            rc = RW_E_NOMEM;
-        }
-    }
-    rw_log_unlock(log);
-    return rc;
-}
-
-/* Takes one segment out of the list; its reference moves to the list of deleted ones. */
-static void move_to_deleted(struct rw_log *log, size_t i, int64_t delete_at)
-{
-    rw_log_lock(log);
-    struct rw_segment *s = log->segments[i];
-    memmove(log->segments + i, log->segments + i + 1,
-            (log->segments_n - i - 1) * sizeof(*log->segments));
-    log->segments_n--;
-    log->bytes -= s->size;
-    s->delete_at = delete_at;
-    log->deleted[log->deleted_n++] = s;
-    rw_log_unlock(log);
-}
-
-static int64_t delete_at(const struct rw_log *log)
-{
-    return rw_wall_ms(log->env->clock) + log->config.file_delete_delay_ms;
-}
-
-static int rename_one(struct rw_log *log, struct rw_segment *s)
-{
-    rw_segment_disown(log, s);
-    int rc = rw_segment_rename_deleted(log->env, log->dir, s->base);
-    if (rc)
-        return rw_log_fail(log, rc, "deleting a segment", s->base);
-    rw_log_lock(log);
-    s->renamed = true;
-    log->dir_changes++;
-    rw_log_unlock(log);
-    return RW_OK;
-}
-
-/*
- * Below, files are renamed one by one, each durable before the next: were a crash to bring some of
- * them back but not all, there would be a gap, and what lies behind it would look like what a torn
- * write left, or like data.
- */
-
-int rw_log_delete_behind(struct rw_log *log, size_t keep)
-{
-    int rc = reserve_deleted(log, log->segments_n - keep);
-    if (!rc)
-        rc = rw_log_sync_directory(log);
-    while (!rc && log->segments_n > keep) {
-        struct rw_segment *last = rw_log_active(log);
-        /* Its entries would prove a loss. */
-        if ((rc = rw_batch_index_cut(log, last, 0)) != RW_OK)
-            return rw_log_fail(log, rc, "cutting a batch index", last->base);
-        rc = rename_one(log, last);
-        if (rc)
-            return rc;
-        move_to_deleted(log, log->segments_n - 1, delete_at(log));
-        rc = rw_log_sync_directory(log);
-        if (rc) /* half a truncation */
-            return rw_log_fail(log, rc, "deleting a segment", last->base);
-    }
-    return rc;
-}
-
-/* The oldest that left the list and still has its name. */
-static struct rw_segment *first_named(struct rw_log *log)
-{
-    struct rw_segment *s = NULL;
-    rw_log_lock(log);
-    for (size_t i = 0; i < log->deleted_n && !s; i++)
-        if (!log->deleted[i]->renamed)
-            s = log->deleted[i];
-    rw_log_unlock(log);
-    return s;
-}
-
-/* So the next open can tell a segment that was deleted from one that is missing. */
-static void note_deletion(struct rw_log *log)
-{
-    rw_log_lock(log);
-    const int64_t first = log->segments[0]->base;
-    rw_log_unlock(log);
-    if (log->manifest.first < first)
-        rw_log_note_number(log, &log->manifest.first, first);
-}
-
-/* No crash brings this segment back any more, nor one before it. */
-static void note_gone(struct rw_log *log, int64_t base)
-{
-    rw_log_lock(log);
-    if (base >= log->deleted_unsynced.last)
-        log->deleted_unsynced.first = INT64_MAX;
-    rw_log_unlock(log);
-}
-
-int rw_log_rename_deleted(struct rw_log *log)
-{
-    struct rw_segment *s;
-    int rc = RW_OK;
-    while (!rc && (s = first_named(log)) != NULL) {
-        const int64_t base = s->base;
-        note_deletion(log);
-        /* What stays must stay: were the name of the new segment lost and those of the old ones
-         * gone, the log would start again at an offset that was given before. */
-        rc = rw_log_sync_directory(log);
-        if (!rc)
-            rc = rename_one(log, s);
-        if (!rc)
-            rc = rw_log_sync_directory(log);
-        if (!rc)
-            note_gone(log, base);
-    }
-    return rc;
-}
-
-/* Takes the oldest out of the list whose time has come. Who limits the size of a log does not want
- * another one beside it: of its deleted segments one may wait. */
-static struct rw_segment *take_due(struct rw_log *log, int64_t now_ms)
-{
-    struct rw_segment *s = NULL;
-    uint64_t waiting = 0;
-    rw_log_lock(log);
-    for (size_t i = 0; i < log->deleted_n; i++)
-        waiting += log->deleted[i]->size;
-    const bool hurry = log->config.retention_bytes >= 0 && log->config.cleanup_delete &&
-                       waiting > (uint64_t)log->config.segment_bytes;
-    for (size_t i = 0; i < log->deleted_n && !s; i++) {
-        if (!log->deleted[i]->renamed || (!hurry && log->deleted[i]->delete_at > now_ms))
-            continue;
-        s = log->deleted[i];
-        log->deleted_n--;
-        memmove(log->deleted + i, log->deleted + i + 1,
-                (log->deleted_n - i) * sizeof(*log->deleted));
-    }
-    rw_log_unlock(log);
-    return s;
-}
-
-void rw_log_unlink_deleted(struct rw_log *log, int64_t now_ms)
-{
-    struct rw_segment *s;
-    if (!rw_log_state(log) && first_named(log)) {
-        rw_log_lock(log);
-        rw_log_take_token(log);
-        rw_log_unlock(log);
-        int rc = rw_log_rename_deleted(log);
-        rw_log_lock(log);
-        rw_log_give_token(log);
-        rw_log_unlock(log);
-        if (rc && !rw_log_state(log))
-            rw_diag(log->env->diag, RW_WARN, "log", "deleted segments keep their files for now",
-                    rw_kv_str("dir", log->dir), rw_kv_code("error", rc));
-    }
-    while ((s = take_due(log, now_ms)) != NULL) {
-        int rc = rw_segment_unlink_deleted(log->env, log->dir, s->base);
-        if (rc)
-            /* The next open tries again. */
-            rw_diag(log->env->diag, RW_WARN, "log", "cannot remove a deleted segment",
-                    rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base),
-                    rw_kv_code("error", rc));
-        rw_segment_unref(s);
-    }
-}
 
 /* The log always keeps one: the active segment goes only after a new one was started. */
 static int keep_one_behind(struct rw_log *log, size_t n)
 {
     return n == log->segments_n ? rw_log_roll_at(log, atomic_load(&log->end)) : RW_OK;
-}
-
-/* The first n segments leave the log; their producer snapshots stay. */
-static int take_out_first(struct rw_log *log, size_t n)
-{
-    RW_ASSERT(n < log->segments_n);
-    const int rc = reserve_deleted(log, n);
-    if (rc)
-        return rc;
-    /* The start moves first: no reader may be sent to a segment that is about to go. */
-    rw_log_lock(log);
-    int64_t start = log->segments[n]->base;
-    if (start > atomic_load(&log->start))
-        atomic_store(&log->start, start);
-    if (start > atomic_load(&log->durable))
-        atomic_store(&log->durable, start);
-    for (size_t i = 0; i < n; i++)
-        if (log->segments[i]->synced < log->segments[i]->size) {
-            log->deleted_unsynced.first =
-                rw_min(log->deleted_unsynced.first, log->segments[i]->base);
-            log->deleted_unsynced.last = log->segments[i]->base;
-        }
-    rw_log_trim_epochs(log);
-    rw_log_unlock(log);
-    rw_log_forget_damage(log, (struct rw_range){0, start});
-    while (n--)
-        move_to_deleted(log, 0, delete_at(log));
-    return RW_OK;
 }
 
 static int remove_first(struct rw_log *log, size_t n, bool is_for_all)
@@ -239,7 +34,7 @@ static int remove_first(struct rw_log *log, size_t n, bool is_for_all)
         return RW_OK;
     int rc = keep_one_behind(log, n);
     if (!rc)
-        rc = take_out_first(log, n);
+        rc = rw_log_take_out_first(log, n);
     if (rc)
         return rc;
     if (is_for_all)
@@ -478,17 +273,6 @@ static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t 
     return drop->age_max_ms >= 0 && now_ms - rw_log_newest_ms(log, s) > drop->age_max_ms;
 }
 
-static void raise_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
-{
-    rw_log_lock(log);
-    const struct rw_offloaded old = log->manifest.offloaded;
-    if (offloaded.below == old.below ? offloaded.stamp > old.stamp : offloaded.below > old.below) {
-        log->manifest.offloaded = offloaded;
-        log->manifest_file.is_dirty = true;
-    }
-    rw_log_unlock(log);
-}
-
 /* The records still count, and so do their producers. Until the segments have lost their names, a
  * crash brings them back and may take the new snapshot: the old ones go with the next drop. */
 static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stamp, int *deleted)
@@ -497,12 +281,12 @@ static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stam
     while (!rc && n > 0 && !rw_log_keep_producers(log, n, now_ms))
         n--;
     if (!rc && n > 0)
-        rc = take_out_first(log, n);
+        rc = rw_log_take_out_first(log, n);
     if (rc || n == 0)
         return rc;
     *deleted += (int)n;
-    raise_offloaded(log, (struct rw_offloaded){log->segments[0]->base, stamp});
-    return rw_log_drop_snapshots(log, first_named(log)->base, INT64_MAX);
+    rw_log_raise_offloaded(log, (struct rw_offloaded){log->segments[0]->base, stamp});
+    return rw_log_drop_snapshots(log, rw_log_first_named(log)->base, INT64_MAX);
 }
 
 struct rw_offloaded rw_log_offloaded(const struct rw_log *log)
@@ -512,7 +296,7 @@ struct rw_offloaded rw_log_offloaded(const struct rw_log *log)
 
 int rw_log_store_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
 {
-    raise_offloaded(log, offloaded);
+    rw_log_raise_offloaded(log, offloaded);
     return offloaded.below > 0 ? rw_log_store_damage(log) : RW_OK;
 }
 

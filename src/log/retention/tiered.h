@@ -5,8 +5,7 @@
 #include "base/buf.h"
 #include "log/log.h"
 #include "log/format/manifest.h"
-
-struct rw_producers;
+#include "log/write/producers_tiered.h"
 
 /* A sealed segment is due when its newest record is so old, or so many bytes follow it. -1: not
  * for that reason. */
@@ -53,21 +52,5 @@ RW_MUST int rw_log_store_deleted_below(struct rw_log *log, int64_t offset);
  * durable, if there is one. */
 void rw_log_sync_first_snapshot(struct rw_log *log);
 
-/* [W] Where a new replica can begin: at the segment that has `offset`, or the log start. A snapshot
- * of the producers there is added to `snapshot`, unless it would lack a corrupt batch or producers
- * that the log awaits. RW_E_NOMEM. */
-RW_MUST int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
-                                  int64_t *ret_offset);
 /* [W] rw_log_reset(), with these producers. The snapshot may be empty. */
 RW_MUST int rw_log_begin_at(struct rw_log *log, int64_t offset, struct rw_slice snapshot);
-
-/*
- * Only snapshots tell of the batches that have left the disk. If none was intact, a retry of such a
- * batch would be stored again. All [W].
- */
-bool rw_log_has_lost_producers(const struct rw_log *log);
-/* While it does, batches that may be such retries get RW_E_TIMEOUT, and what it knows of
- * producers is neither stored nor handed on. */
-void rw_log_await_producers(struct rw_log *log, bool awaits);
-/* `earlier`: as the batches before the first segment leave them. RW_E_NOMEM. */
-RW_MUST int rw_log_take_producers(struct rw_log *log, const struct rw_producers *earlier);

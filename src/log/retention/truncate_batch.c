@@ -12,10 +12,11 @@
  * finishes what was begun: when the log ends where the batch begins, it is appended. When the log
  * ends elsewhere, the cut had not been made, or all was done, and the file is worth nothing.
  */
-#include "log/handle.h"
+#include "log/compact/files.h"
 
 #include "base/mem.h"
 #include "log/format/checkpoint.h"
+#include "log/retention/truncate.h"
 
 #define KEPT_NAME ".rollway-kept"
 

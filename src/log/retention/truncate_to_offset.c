@@ -6,7 +6,7 @@
  * The shortened segment becomes a new object with new index files: readers that still hold the old
  * one keep valid maps.
  */
-#include "log/handle.h"
+#include "log/compact/files.h"
 
 #include "base/order.h"
 #include "log/format/checkpoint.h"
@@ -70,16 +70,6 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_
     return RW_OK;
 }
 
-/* [L] A checkpoint without entries does not show where it begins, so the manifest must. */
-static void truncate_epochs(struct rw_log *log, int64_t offset)
-{
-    rw_epochs_truncate_end(&log->epochs, offset);
-    if (log->epochs.n == 0 && log->manifest.emptied_at != offset) {
-        log->manifest.emptied_at = offset;
-        log->manifest.emptied_epoch = -1;
-    }
-}
-
 /* Positions, epochs and producers after the files were cut. Without the producers the log can not
  * go on: a retry of what was cut off would be taken for a duplicate of what is there. Without the
  * epochs' file it can (rw_log_write_epochs). */
@@ -92,7 +82,7 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
         atomic_store(&log->start, offset);
     if (atomic_load(&log->durable) > offset)
         atomic_store(&log->durable, offset);
-    truncate_epochs(log, offset);
+    rw_log_truncate_epochs(log, offset);
     log->skipped_below = rw_min(log->skipped_below, offset);
     log->patched.below = rw_min(log->patched.below, offset);
     log->undecided.below =
@@ -285,7 +275,7 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
 {
     (void)point;
     rw_log_lock(log);
-    truncate_epochs(log, offset);
+    rw_log_truncate_epochs(log, offset);
     rw_log_unlock(log);
     return rw_log_write_epochs(log, true);
 }

@@ -1,5 +1,5 @@
 /* Writes a segment's batch index. See batch_index.h. */
-#include "log/handle.h"
+#include "log/segment/files.h"
 
 #include "base/assert.h"
 

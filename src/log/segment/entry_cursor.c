@@ -2,7 +2,7 @@
  * Finds entries in a batch index (batch_index.h), and passes over invalid slots. The search
  * interpolates, so it usually reads one block. A bisection bounds the worst case.
  */
-#include "log/handle.h"
+#include "log/segment/files.h"
 
 #include "base/assert.h"
 #include "base/order.h"

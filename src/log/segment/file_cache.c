@@ -13,7 +13,6 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "base/mem.h"
-#include "log/segment/file_budget.h"
 #include "log/format/path.h"
 
 struct queue {

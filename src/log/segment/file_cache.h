@@ -58,3 +58,8 @@ void rw_cached_file_placed(struct rw_file *file);
 void rw_cached_file_disown(struct rw_file *file);
 /* The same if nobody needs its content: it is closed unless it is pinned. */
 void rw_cached_file_discard(struct rw_file *file);
+
+/* How many files are open only because they are dirty. */
+size_t rw_file_cache_dirty(const struct rw_file_cache *cache);
+/* False: none was idle. */
+bool rw_file_cache_close_idle(struct rw_file_cache *cache);

@@ -258,6 +258,22 @@ int rw_scan_has_other_batch(struct rw_file *file, uint64_t limit, const struct r
     return rw_read_has_failed(rc) ? rc : has;
 }
 
+bool rw_offset_entry_is_true(struct rw_offset_entry e, int64_t base, struct rw_file *log,
+                             uint64_t size)
+{
+    uint8_t room[4 * RW_BATCH_HEADER_SIZE];
+    struct rw_scan scan;
+    int64_t last = -1;
+    if (e.position < 0)
+        return false;
+    rw_scan_init(&scan, log, (uint64_t)e.position, size, room, sizeof(room));
+    rw_scan_expect(&scan, base, INT64_MAX, false);
+    while (last < base + e.relative && rw_scan_next(&scan) == 1)
+        last = rw_batch_last_offset(&scan.batch);
+    rw_scan_deinit(&scan);
+    return last == base + e.relative;
+}
+
 int rw_scan_is_zero(struct rw_file *file, uint64_t from, uint64_t to, bool *ret_zero)
 {
     uint8_t room[8 << 10];

@@ -9,6 +9,7 @@
 #include "base/code.h"
 #include "log/segment/batch_index.h"
 #include "log/format/ranges.h"
+#include "log/format/index.h"
 
 /* Batches above this are taken for damage: Kafka's request limit is 100 MiB. */
 #define RW_SCAN_BATCH_MAX (256u << 20)
@@ -85,3 +86,8 @@ int rw_scan_resync(struct rw_scan *s);
 /* Moves to the next batch whose CRC is right: 1, or 0 when there is none. Sets *skipped when it has
  * passed over damage. RW_E_NOMEM, RW_E_IO. */
 int rw_scan_next_intact(struct rw_scan *s, const uint8_t **ret_p, bool *skipped);
+
+/* Does the entry point at a batch that ends with its offset, or (a follower of Apache Kafka writes
+ * one entry for all that it appends at once) at the first of several that do? */
+bool rw_offset_entry_is_true(struct rw_offset_entry e, int64_t base, struct rw_file *log,
+                             uint64_t size);

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "log/format/checkpoint.h"
 #include "log/format/path.h"
-#include "log/handle.h"
+#include "log/segment/files.h"
 
 #define SAMPLES 8 /* index entries looked at when an index is opened */
 /* How much of the log is looked at for the last time entry: at one place, and in pieces of. */
@@ -49,6 +49,19 @@ int rw_segment_stat(const struct rw_env *env, const char *dir, int64_t base,
     struct rw_path path;
     int rc = rw_path_of(&path, dir, base, RW_SUFFIX_LOG, NULL);
     return rc ? rc : env->vfs->ops->stat(env->vfs, path.s, ret_stat);
+}
+
+/* As retention sees it (retain.c). An index may have said so: it is looked at again before it
+ * counts. */
+int64_t rw_log_newest_ms(struct rw_log *log, const struct rw_segment *s)
+{
+    struct rw_stat st;
+    rw_log_lock(log);
+    const int64_t newest = s->max_timestamp;
+    rw_log_unlock(log);
+    if (newest >= 0)
+        return newest;
+    return rw_segment_stat(log->env, log->dir, s->base, &st) ? INT64_MAX : st.mtime_ms;
 }
 
 int rw_segment_file_id(const struct rw_env *env, const char *dir, int64_t base, const char *stage,

@@ -101,6 +101,8 @@ RW_MUST int rw_segment_stat(const struct rw_env *env, const char *dir, int64_t b
 /* The same, of which only the file's id. `stage`: a suffix behind .log, or NULL. */
 RW_MUST int rw_segment_file_id(const struct rw_env *env, const char *dir, int64_t base,
                                const char *stage, uint64_t *ret_id);
+/* The largest timestamp of a segment; without one, when its file was last written. */
+int64_t rw_log_newest_ms(struct rw_log *log, const struct rw_segment *s);
 void rw_segment_ref(struct rw_segment *s);
 /* s may be NULL. */
 void rw_segment_unref(struct rw_segment *s);

@@ -10,7 +10,7 @@
  */
 #include "base/crc32c.h"
 #include "log/format/checkpoint.h"
-#include "log/handle.h"
+#include "log/segment/files.h"
 
 static int load_file(const struct rw_segment *s, const char *dir, const char *suffix,
                      struct rw_buf *out)
@@ -57,25 +57,6 @@ int rw_segment_load_aborted(struct rw_segment *s, const char *dir, bool read_onl
     return RW_OK;
 }
 
-static bool has_marker(const struct rw_txn_index *x, int64_t offset)
-{
-    const size_t i = rw_txn_index_find(x, offset);
-    return i < x->n && x->at[i].last_offset == offset;
-}
-
-void rw_log_check_abort_is_indexed(struct rw_log *log, struct rw_segment *s, struct rw_scan *scan)
-{
-    const uint8_t *bytes;
-    int32_t coordinator_epoch;
-    const bool is_indexed =
-        s->may_be_unsynced ? has_marker(&s->aborted, scan->batch.base_offset) : s->has_txn_file;
-    if (is_indexed || s->aborted_lost_from != INT64_MAX)
-        return;
-    if (rw_scan_body(scan, &bytes) ||
-        rw_log_control_type(log, &scan->batch, bytes, &coordinator_epoch) == RW_CONTROL_ABORT)
-        s->aborted_lost_from = scan->batch.base_offset;
-}
-
 int rw_log_mark_lost_aborts(struct rw_log *log, struct rw_segment *s)
 {
     struct rw_path path;
@@ -85,33 +66,6 @@ int rw_log_mark_lost_aborts(struct rw_log *log, struct rw_segment *s)
     int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_TXNINDEX, NULL);
     /* Shorter than an entry, so that it is loaded as damaged. */
     return rc ? rc : rw_file_replace(log->env, path.s, "", 1, true);
-}
-
-bool rw_log_has_lost_aborts(const struct rw_log *log, int64_t below)
-{
-    for (size_t i = 0; i < log->segments_n; i++)
-        if (log->segments[i]->aborted_lost_from < below)
-            return true;
-    return false;
-}
-
-int rw_log_forget_aborted(struct rw_log *log, int64_t from, struct rw_txn_index *forgotten)
-{
-    int rc = RW_OK;
-    rw_log_lock(log);
-    for (size_t i = rw_log_segment_at(log, from); i < log->segments_n; i++) {
-        struct rw_segment *s = log->segments[i];
-        size_t kept = rw_txn_index_find(&s->aborted, from);
-        for (size_t k = kept; k < s->aborted.n && !rc; k++)
-            rc = rw_txn_index_add(forgotten, &s->aborted.at[k]);
-        if (rc)
-            break;
-        s->aborted_unsaved |= kept < s->aborted.n;
-        s->aborted.n = kept;
-        s->aborted_lost_from = INT64_MAX;
-    }
-    rw_log_unlock(log);
-    return rc;
 }
 
 /* The name of the checksum becomes durable with that of the index. A crash between the two causes a
@@ -170,13 +124,4 @@ int rw_log_sync_aborted_of(struct rw_log *log, const struct rw_segment *s)
     rw_log_unlock(log);
     const int rc = has_aborts ? sync_file(log, s->base, RW_SUFFIX_TXNCRC) : RW_OK;
     return rc || !has_aborts ? rc : sync_file(log, s->base, RW_SUFFIX_TXNINDEX);
-}
-
-int rw_log_save_aborted(struct rw_log *log)
-{
-    int rc = RW_OK;
-    for (size_t i = 0; i < log->segments_n && !rc; i++)
-        if (log->segments[i]->aborted_unsaved)
-            rc = rw_log_save_aborted_of(log, log->segments[i]);
-    return rc;
 }

@@ -4,7 +4,7 @@
 #pragma once
 
 #include <stdbool.h>
-#include "log/handle.h"
+#include "log/segment/files.h"
 
 /* May there be zeros to write behind an append of n bytes? Without the mutex. [W] */
 bool rw_zeros_ahead_is_due(const struct rw_log *log, const struct rw_segment *s, size_t n);

@@ -2,8 +2,7 @@
 #include "log/state/cut_file.h"
 
 #include "log/format/checkpoint.h"
-#include "log/handle.h"
-#include "log/repair/substitute.h"
+#include "log/state/state.h"
 
 /* ---- keeping ---- */
 
@@ -153,4 +152,9 @@ bool rw_log_give_up_cuts(struct rw_log *log)
     enum rw_cuts kept = RW_CUTS_KEPT;
     return atomic_load(&log->cuts) == kept &&
            atomic_compare_exchange_strong(&log->cuts, &kept, RW_CUTS_GIVEN_UP);
+}
+
+uint64_t rw_log_cut_bytes(const struct rw_log *log)
+{
+    return log->cut_bytes;
 }

@@ -2,7 +2,7 @@
 #include "log/state/damage.h"
 
 #include "base/order.h"
-#include "log/handle.h"
+#include "log/state/state.h"
 
 void rw_log_damage(struct rw_log *log, struct rw_ranges *ret_damage)
 {
@@ -145,4 +145,25 @@ void rw_log_set_short(struct rw_log *log, bool was_short)
 int64_t rw_log_missing_below(const struct rw_log *log)
 {
     return log->missing_below > 0 ? log->missing_below : INT64_MAX;
+}
+
+void rw_log_forget_offsets(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    log->manifest_file.is_dirty |= rw_ranges_remove(&log->manifest.gaps, range);
+    rw_log_unlock(log);
+    rw_log_forget_damage(log, range);
+}
+
+bool rw_log_lacks(struct rw_log *log, const struct rw_segment *s, struct rw_range rest)
+{
+    rw_log_lock(log);
+    const bool is_whole = s->sealed ? s->is_whole : !log->contiguous;
+    rw_log_unlock(log);
+    return rest.from < rest.below && (!is_whole || rw_log_has_damage_in(log, rest));
+}
+
+bool rw_log_has_adopted(const struct rw_log *log)
+{
+    return atomic_load(&log->has_adopted);
 }

@@ -46,3 +46,6 @@ bool rw_log_was_short(struct rw_log *log);
 void rw_log_set_short(struct rw_log *log, bool was_short);
 /* [R] The synced mark, if it made this open set the flag; otherwise INT64_MAX. */
 int64_t rw_log_missing_below(const struct rw_log *log);
+
+/* [R] The base offset that the first segment should have; INT64_MAX: unknown. */
+int64_t rw_log_expected_first(struct rw_log *log);

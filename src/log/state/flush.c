@@ -7,14 +7,27 @@
  * A failed sync is final. The kernel may have dropped the pages and marked them clean; a second
  * fdatasync would report a success that is none.
  */
-#include "log/segment/zeros_ahead.h"
+#include "log/state/state.h"
 
 #include "log/state/cut_file.h"
-#include "log/segment/file_budget.h"
-#include "log/format/path.h"
+#include "log/segment/zeros_ahead.h"
 
 #define SHORTAGE_WAIT_US (100 * 1000)
 #define SHORTAGE_WAITS   100
+
+void rw_log_take_token(struct rw_log *log)
+{
+    /* Without a limit: who has the token is in a sync and will come back. */
+    while (log->flushing)
+        (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex, -1);
+    log->flushing = true;
+}
+
+void rw_log_give_token(struct rw_log *log)
+{
+    log->flushing = false;
+    log->env->sync->broadcast(log->env->sync, log->flushed);
+}
 
 /* The first segment with something unsynced; they form a suffix of the list. [L] */
 static struct rw_segment *first_unsynced(const struct rw_log *log, int64_t *ret_covers)
@@ -62,6 +75,24 @@ struct round {
     bool is_sealed;
 };
 
+/* Where the disk refuses the indexes, one loses its name: only a failure of that is one. */
+static int sync_indexes(struct rw_log *log, struct rw_segment *s)
+{
+    int rc = rw_batch_index_sync(log, s);
+    if (rc || (rw_segment_sync_indexes(s) == RW_OK && rw_log_sync_aborted_of(log, s) == RW_OK))
+        return rc;
+    rc = rw_log_disown_indexes(log, s);
+    return rc ? rc : rw_log_sync_directory(log);
+}
+
+int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s)
+{
+    int rc = s->cut ? s->file->ops->sync_data(s->file) : RW_OK;
+    if (!rc)
+        rc = sync_indexes(log, s);
+    return rc ? rw_log_fail(log, rc, "syncing a sealed segment", s->base) : RW_OK;
+}
+
 static int sync_segment(struct rw_log *log, struct rw_segment *s, const struct round *r)
 {
     int rc = rw_batch_index_sync_breaks(log, s);
@@ -71,7 +102,7 @@ static int sync_segment(struct rw_log *log, struct rw_segment *s, const struct r
         rc = check_file(log, s, r->size);
     if (!rc)
         rc = rw_batch_index_mark_synced(log, s, r->slots, r->last);
-    return rc || !r->is_sealed ? rc : rw_log_sync_indexes(log, s);
+    return rc || !r->is_sealed ? rc : sync_indexes(log, s);
 }
 
 /* A directory is opened to be synced: without a descriptor for it nothing has been tried yet. */

@@ -4,7 +4,7 @@
  *
  * A broker's logs get a manifest. Any other program that writes to them keeps it true.
  */
-#include "log/recovery/evidence.h"
+#include "log/state/state.h"
 
 #include "log/format/checkpoint.h"
 
@@ -137,25 +137,33 @@ int rw_log_store_agreement(struct rw_log *log)
     return rc;
 }
 
-/* ---- the epoch of the last deleted record ---- */
+/* ---- the segments that it names ---- */
 
-void rw_log_trim_epochs(struct rw_log *log)
+void rw_log_note_adopted(struct rw_log *log)
 {
-    struct rw_manifest *m = &log->manifest;
-    const int64_t start = atomic_load(&log->start);
-    if (start == atomic_load(&log->end) && log->epochs.n > 0 && log->epochs.at[0].start < start &&
-        !m->must_be_copied) {
-        log->manifest_file.is_dirty |= m->emptied_at != start;
-        m->emptied_at = start;
-        m->emptied_epoch = rw_epochs_at(&log->epochs, start - 1);
-    }
-    rw_epochs_truncate_start(&log->epochs, start);
+    int64_t from = RW_NONE_INDEXED;
+    rw_log_lock(log);
+    for (size_t i = log->segments_n; i > 0 && log->segments[i - 1]->batches.is_complete; i--)
+        from = i == 1 ? 0 : log->segments[i - 1]->base;
+    rw_log_unlock(log);
+    rw_log_note_number(log, &log->manifest.indexed_from, from);
 }
 
-int32_t rw_log_emptied_epoch(struct rw_log *log)
+int64_t rw_log_expected_first(struct rw_log *log)
 {
     rw_log_lock(log);
-    const int64_t at = log->manifest.emptied_at, epoch = log->manifest.emptied_epoch;
+    const int64_t first = log->manifest_file.exists ? log->manifest.first : INT64_MAX;
     rw_log_unlock(log);
-    return at > 0 && at == rw_log_start(log) && at == rw_log_end(log) ? (int32_t)epoch : -1;
+    return first;
+}
+
+void rw_log_raise_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
+{
+    rw_log_lock(log);
+    const struct rw_offloaded old = log->manifest.offloaded;
+    if (offloaded.below == old.below ? offloaded.stamp > old.stamp : offloaded.below > old.below) {
+        log->manifest.offloaded = offloaded;
+        log->manifest_file.is_dirty = true;
+    }
+    rw_log_unlock(log);
 }

@@ -5,7 +5,7 @@
  * They are removed when the manifest has what they say. Such a release makes them again when it
  * takes the log back, so those that an open finds are never older than the manifest.
  */
-#include "log/handle.h"
+#include "log/state/state.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "log/segment/zeros_ahead.h"
+#include "log/write/write.h"
 
 #define RW_GATHER_MAX 64
 /* More would keep the loop's other connections waiting. */

@@ -2,7 +2,7 @@
 #include "log/write/producers_memo.h"
 
 #include "base/mem.h"
-#include "log/handle.h"
+#include "log/write/write.h"
 
 struct last_marker {
     int64_t producer_id, sent_at, end;

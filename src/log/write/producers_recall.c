@@ -7,11 +7,11 @@
  * repaired and reads it then. A producer that has been silent for longer than a client tries again
  * costs nothing, until it comes with a batch that does not fit: the clock may have been wrong.
  */
-#include "log/handle.h"
+#include "log/write/write.h"
 
 #include <string.h>
 
-#include "log/format/producers_snapshot.h"
+#include "log/write/producers_tiered.h"
 
 #define STEP_FIRST (128u << 10)
 #define STEP_GROW  4

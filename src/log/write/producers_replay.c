@@ -2,7 +2,7 @@
  * Producer state at open and after a truncation: the newest snapshot that is intact, then the
  * headers of all batches after it. Aborted transactions are noted on the way.
  */
-#include "log/handle.h"
+#include "log/write/write.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
  * Neither the point nor the indexes are synced. A power cut may leave an older point, none, or
  * indexes that end before it; each only makes the scan begin earlier.
  */
-#include "log/handle.h"
+#include "log/write/write.h"
 
 #include "log/format/checkpoint.h"
 
@@ -61,7 +61,7 @@ void rw_resume_note(struct rw_log *log)
     p->max_timestamp_offset = s->max_timestamp_offset;
     rw_log_unlock(log);
     p->offset = atomic_load(&log->end);
-    rw_resume_encode_state(log, p);
+    rw_resume_encode_state(&s->aborted, &log->producers, p);
     log->resume.file_bytes = p->file.n;
     if (p->file.failed)
         forget_noted(log);
@@ -234,7 +234,7 @@ uint64_t rw_resume_indexes(struct rw_log *log, struct rw_segment *s,
     rw_buf_deinit(&times);
     if (from == 0)
         rw_segment_new_indexes(s, log->dir, &log->config);
-    /* As rw_log_check_abort_is_indexed() would find. */
+    /* As a scan of the markers would find. */
     if (s->may_be_unsynced ? p->aborted.n > s->aborted.n * RW_TXN_INDEX_ROW
                            : p->aborted.n && !s->has_txn_file)
         s->aborted_lost_from = s->base;

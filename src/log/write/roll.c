@@ -2,7 +2,7 @@
  * Rolling: when a new segment starts, sealing the old one, preallocation's end, and the producer
  * snapshot that belongs to the start of every segment.
  */
-#include "log/handle.h"
+#include "log/write/write.h"
 
 #include "base/assert.h"
 #include "log/segment/zeros_ahead.h"
@@ -42,89 +42,6 @@ bool rw_log_has_room(const struct rw_log *log, uint64_t n)
     return n <= INT32_MAX - rw_log_active(log)->size;
 }
 
-/* Everything is in the files, the closing time entry too. */
-bool rw_log_is_indexed(const struct rw_segment *s)
-{
-    return s->offsets.file && s->times.file && !s->offsets.tail_n && !s->times.tail_n &&
-           s->noted_timestamp >= s->max_timestamp;
-}
-
-/* An index file without its end (the disk was full) would be taken for whole at the next open:
- * without its name it is built anew then. This process goes on with what it has. */
-static int disown_indexes(struct rw_log *log, const struct rw_segment *s)
-{
-    struct rw_path path;
-    rw_cached_file_disown(s->times.file);
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_TIMEINDEX, NULL);
-    if (!rc)
-        rc = rw_file_remove(log->env, path.s);
-    if (rc == RW_E_INVAL) /* a directory has the name: nobody takes that for an index */
-        rc = RW_OK;
-    rw_diag(log->env->diag, RW_WARN, "log", "an index could not be written to its end",
-            rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base), rw_kv_code("removed", rc));
-    rw_log_lock(log);
-    log->dir_changes++;
-    rw_log_unlock(log);
-    return rc;
-}
-
-int rw_log_sync_indexes(struct rw_log *log, struct rw_segment *s)
-{
-    int rc = rw_batch_index_sync(log, s);
-    if (rc || (rw_segment_sync_indexes(s) == RW_OK && rw_log_sync_aborted_of(log, s) == RW_OK))
-        return rc;
-    rc = disown_indexes(log, s);
-    return rc ? rc : rw_log_sync_directory(log);
-}
-
-void rw_log_spill(struct rw_log *log, struct rw_segment *s, bool all)
-{
-    if (s->offsets.tail_n == RW_INDEX_TAIL || all) {
-        uint32_t n = rw_index_spill(&s->offsets);
-        rw_log_lock(log);
-        rw_index_spilled(&s->offsets, n);
-        rw_log_unlock(log);
-    }
-    if (s->times.tail_n == RW_INDEX_TAIL || all) {
-        uint32_t n = rw_index_spill(&s->times);
-        if (!n && s->times.tail_n)
-            s->noted_timestamp = -1; /* those entries are lost, the closing one has to come again */
-        rw_log_lock(log);
-        rw_index_spilled(&s->times, n);
-        rw_log_unlock(log);
-    }
-}
-
-int rw_log_close_indexes(struct rw_log *log, struct rw_segment *s)
-{
-    rw_log_spill(log, s, false);
-    rw_log_lock(log);
-    rw_segment_note_end(s);
-    rw_log_unlock(log);
-    rw_log_spill(log, s, true);
-    return rw_log_is_indexed(s) ? RW_OK : disown_indexes(log, s);
-}
-
-int rw_log_seal(struct rw_log *log, struct rw_segment *s)
-{
-    int rc = rw_log_close_indexes(log, s);
-    if (rc)
-        return rw_log_fail(log, rc, "removing an index that is not whole", s->base);
-    rc = rw_batch_index_release(log, s);
-    if (rc)
-        return rw_log_fail(log, rc, "writing a batch index", s->base);
-    rc = rw_zeros_ahead_cut(s);
-    return rc ? rw_log_fail(log, rc, "cutting off zeros", s->base) : RW_OK;
-}
-
-int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s)
-{
-    int rc = s->cut ? s->file->ops->sync_data(s->file) : RW_OK;
-    if (!rc)
-        rc = rw_log_sync_indexes(log, s);
-    return rc ? rw_log_fail(log, rc, "syncing a sealed segment", s->base) : RW_OK;
-}
-
 int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable)
 {
     int rc = rw_log_save_aborted(log); /* the next open looks for no aborts below a snapshot */
@@ -141,32 +58,6 @@ int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable)
     rc = rw_file_replace(log->env, path.s, log->text.p, log->text.n, durable);
     if (!rc)
         log->snapshot_at = offset;
-    return rc;
-}
-
-/* Old segments have no other record of their epochs, so the file must never be lost while they are
- * left. A repair of the metadata log reads it too. */
-int rw_log_write_epochs(struct rw_log *log, bool durably)
-{
-    struct rw_buf text = {0};
-    struct rw_path path;
-    rw_log_lock(log);
-    durably |= log->manifest.indexed_from > 0 || log->is_metadata;
-    const bool is_due = log->epochs.dirty || (durably && log->are_epochs_unsynced);
-    if (is_due)
-        rw_epochs_format(&log->epochs, &text);
-    log->epochs.dirty = false;
-    rw_log_unlock(log);
-    if (!is_due)
-        return RW_OK;
-    int rc = text.failed ? RW_E_NOMEM : rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
-    if (!rc)
-        rc = rw_file_replace(log->env, path.s, text.p, text.n, durably);
-    rw_buf_deinit(&text);
-    log->are_epochs_unsynced = !durably;
-    rw_log_lock(log);
-    log->epochs.dirty |= rc != RW_OK;
-    rw_log_unlock(log);
     return rc;
 }
 

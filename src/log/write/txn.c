@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "base/order.h"
-#include "log/handle.h"
+#include "log/write/write.h"
 
 const struct rw_producers *rw_log_producers(const struct rw_log *log)
 {
@@ -112,6 +112,44 @@ void rw_log_note_marker(struct rw_log *log, const struct rw_batch *batch, const 
         rw_log_note_abort(log, batch, first_offset);
 }
 
+/* ---- the segments' indexes ---- */
+
+bool rw_log_has_lost_aborts(const struct rw_log *log, int64_t below)
+{
+    for (size_t i = 0; i < log->segments_n; i++)
+        if (log->segments[i]->aborted_lost_from < below)
+            return true;
+    return false;
+}
+
+int rw_log_forget_aborted(struct rw_log *log, int64_t from, struct rw_txn_index *forgotten)
+{
+    int rc = RW_OK;
+    rw_log_lock(log);
+    for (size_t i = rw_log_segment_at(log, from); i < log->segments_n; i++) {
+        struct rw_segment *s = log->segments[i];
+        size_t kept = rw_txn_index_find(&s->aborted, from);
+        for (size_t k = kept; k < s->aborted.n && !rc; k++)
+            rc = rw_txn_index_add(forgotten, &s->aborted.at[k]);
+        if (rc)
+            break;
+        s->aborted_unsaved |= kept < s->aborted.n;
+        s->aborted.n = kept;
+        s->aborted_lost_from = INT64_MAX;
+    }
+    rw_log_unlock(log);
+    return rc;
+}
+
+int rw_log_save_aborted(struct rw_log *log)
+{
+    int rc = RW_OK;
+    for (size_t i = 0; i < log->segments_n && !rc; i++)
+        if (log->segments[i]->aborted_unsaved)
+            rc = rw_log_save_aborted_of(log, log->segments[i]);
+    return rc;
+}
+
 /* ---- look-ups ---- */
 
 /* [L] */
@@ -180,4 +218,9 @@ int rw_log_aborted_in(struct rw_log *log, const struct rw_log_range *range, int6
 {
     int64_t end = range->more ? range_end(log, range) : below;
     return rw_log_aborted(log, range->first_offset, end < below ? end : below, out);
+}
+
+int64_t rw_log_first_txn(const struct rw_log *log)
+{
+    return rw_producers_first_txn(&log->producers);
 }

@@ -5,7 +5,7 @@
  * undecided until a repair reopens the log.
  */
 #include "base/order.h"
-#include "log/handle.h"
+#include "log/write/write.h"
 #include "log/write/txn.h"
 
 /* 1: the transaction was open, and is aborted now. Other entries may predate a truncation. */

@@ -1,7 +1,7 @@
 /* Compaction against a model: random histories, a fault at every step, and the known traps. */
 #include "compact_model.h"
 
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #define MAP_OF_TEN_KEYS 288
 

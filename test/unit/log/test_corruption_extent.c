@@ -5,7 +5,7 @@
 #include "log/format/checkpoint.h"
 #include "log/state/damage.h"
 #include "log/format/path.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 3, SYNCED = 2 * RECORDS, LOST = 8, NO_SLOT = -1 };

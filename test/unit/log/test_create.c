@@ -3,7 +3,7 @@
 
 #include "log/recovery/create.h"
 #include "log/state/damage.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/disk.h"
 
 static const struct rw_log_open_args replica = {

@@ -3,7 +3,7 @@
 
 #include "log/format/checkpoint.h"
 #include "log/repair/repair.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 #define FIRST  "/t-0/00000000000000000000"
 #define SECOND "/t-0/00000000000000000002"

@@ -3,7 +3,7 @@
 
 #include "log/format/checkpoint.h"
 #include "log/state/damage.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 static void assert_trusted(const struct replica *r)
 {

@@ -9,7 +9,7 @@
 #include "log/repair/scrub.h"
 #include "log/retention/tiered.h"
 #include "log/write/txn.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/disk.h"
 
 enum { COMBINATIONS = FATES * (CORRUPT + 1) };

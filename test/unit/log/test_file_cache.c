@@ -2,7 +2,7 @@
 #include "compact_model.h"
 
 #include "log/descriptors.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 enum { SEGMENTS = 100, LIMIT = 56 };
 

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "log/state/damage.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "sim/disk.h"
 
 enum { OFFSETS = 48, ROUNDS = 4000 };

@@ -2,7 +2,7 @@
 #include "log_test.h"
 
 #include "log/state/damage.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 #include "log/write/txn.h"
 #include "sim/disk.h"
 

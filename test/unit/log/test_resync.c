@@ -3,7 +3,7 @@
 
 #include "log/format/checkpoint.h"
 #include "log/state/damage.h"
-#include "log/handle.h"
+#include "log/recovery/recovery.h"
 
 /* Keeping the third batch would make the producer's retry of the second look like a duplicate. */
 static void corruption_does_not_hide_an_unsynced_batch_that_was_lost(void **state)
