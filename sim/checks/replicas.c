@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "broker/partition/cleaner.h"
 #include "broker/partition/journal_file.h"
+#include "log/invariants.h"
 #include "meta/decide.h"
 #include "sim/checks/cold.h"
 #include "sim/cluster/decay.h"
@@ -454,6 +455,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         history_of(p)->mended_below = part->durable;
     if (!part->recovered || part->offline)
         return;
+    const char *broken = p->log ? rw_log_check_invariants(p->log) : NULL;
+    RW_SIM_CHECK(!broken, "engine: in %s-%d it is not true that %s", p->topic, p->index, broken);
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];
     /* Its leader counts on what it had, until it hears of the loss or of the hole. */

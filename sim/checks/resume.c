@@ -8,11 +8,11 @@ __typeof__(rw_resume_store) __real_rw_resume_store, __wrap_rw_resume_store;
 
 int __wrap_rw_resume_store(struct rw_log *log)
 {
-    const struct rw_resume_point *p = &log->resume.noted;
+    const struct rw_resume_point *p = &log->write.resume.noted;
     const struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
     struct rw_sim_disk *disk = n->volume.disk;
     const bool has_rot = n->has_bad_disk && rw_sim_disk_has_rot(disk);
-    const struct rw_segment *s = log->segments[rw_log_segment_at(log, p->base)];
+    const struct rw_segment *s = log->state.segments[rw_log_segment_at(log, p->base)];
     struct rw_path path;
     /* Retention and compaction leave no point to store, and a repair writes below it. */
     if (s->base == p->base && !s->sealed && !has_rot && !rw_log_state(log) &&

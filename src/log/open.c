@@ -1,9 +1,6 @@
 /*
- * Opening, closing and the positions of a log. The file holds what concerns the handle as a whole;
- * appending, reading, rolling, recovery and so on have files of their own.
- *
- * Invariants: there is always at least one segment and the last one is active; start <= end;
- * durable <= end; after `state` left RW_OK nothing is written any more.
+ * Opening and closing a log: makes the handle, has recovery/ load it, and leaves the files as the
+ * next open expects them.
  */
 #include "log/recovery/recovery.h"
 
@@ -45,19 +42,19 @@ void rw_log_config_init(struct rw_log_config *c)
 
 static void log_free(struct rw_log *log)
 {
-    for (size_t i = 0; i < log->segments_n; i++)
-        rw_segment_unref(log->segments[i]);
-    for (size_t i = 0; i < log->deleted_n; i++)
-        rw_segment_unref(log->deleted[i]);
-    rw_file_cache_free(log->files);
-    rw_tail_unref(log->tail);
-    rw_free(log->segments);
-    rw_free(log->deleted);
-    rw_epochs_deinit(&log->epochs);
-    rw_producers_deinit(&log->producers);
-    rw_records_deinit(&log->scratch);
-    rw_buf_deinit(&log->text);
-    rw_buf_deinit(&log->resume.noted.file);
+    for (size_t i = 0; i < log->state.segments_n; i++)
+        rw_segment_unref(log->state.segments[i]);
+    for (size_t i = 0; i < log->state.deleted_n; i++)
+        rw_segment_unref(log->state.deleted[i]);
+    rw_file_cache_free(log->files.cache);
+    rw_tail_unref(log->read.tail);
+    rw_free(log->state.segments);
+    rw_free(log->state.deleted);
+    rw_epochs_deinit(&log->state.epochs);
+    rw_producers_deinit(&log->write.producers);
+    rw_records_deinit(&log->write.scratch);
+    rw_buf_deinit(&log->write.text);
+    rw_buf_deinit(&log->write.resume.noted.file);
     if (log->flushed)
         log->env->sync->cond_free(log->env->sync, log->flushed);
     if (log->mutex)
@@ -76,18 +73,19 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     log->env = env;
     log->config = *config;
     log->read_only = args->read_only;
-    log->no_cut = args->no_cut;
     log->is_replica = args->is_replica;
-    log->resumes = args->resumes;
-    log->is_metadata = !args->resumes && config->keep_reserved;
-    log->is_served = (args->resumes || args->is_replica) && !args->read_only;
-    log->snapshot_at = -1;
-    log->agreeing = log->agreed = -1;
-    rw_manifest_init(&log->manifest);
-    log->deleted_unsynced.first = INT64_MAX;
-    rw_epochs_init(&log->epochs);
-    rw_producers_init(&log->producers);
-    rw_buf_init(&log->text);
+    log->kind = args->resumes           ? RW_LOG_PARTITION
+                : config->keep_reserved ? RW_LOG_METADATA
+                                        : RW_LOG_OF_TOOL;
+    log->state.start = args->start_offset; /* damage below it does not count */
+    log->write.reserve_max = RW_RESERVE_STEP_MAX;
+    log->write.snapshot_at = -1;
+    log->state.agreeing = log->state.agreed = -1;
+    rw_manifest_init(&log->state.manifest);
+    log->state.deleted_unsynced.first = INT64_MAX;
+    rw_epochs_init(&log->state.epochs);
+    rw_producers_init(&log->write.producers);
+    rw_buf_init(&log->write.text);
     log->dir = rw_strdup(dir);
     log->topic_name = rw_strdup(args->topic_name ? args->topic_name : "");
     int rc = log->dir && log->topic_name ? RW_OK : RW_E_NOMEM;
@@ -103,7 +101,7 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     return RW_OK;
 }
 
-static int ensure_dir(struct rw_log *log)
+static int ensure_dir(struct rw_log *log, bool *is_new)
 {
     const struct rw_vfs_ops *ops = log->env->vfs->ops;
     struct rw_stat st;
@@ -112,11 +110,11 @@ static int ensure_dir(struct rw_log *log)
         return st.is_dir ? RW_OK : RW_E_INVAL;
     if (rc != RW_E_NOT_FOUND || log->read_only)
         return rc;
-    log->is_new = true;
+    *is_new = true;
     return ops->mkdir(log->env->vfs, log->dir);
 }
 
-static int load_topic_id(struct rw_log *log, struct rw_uuid want)
+static int load_topic_id(struct rw_log *log, struct rw_uuid want, bool is_new)
 {
     int rc = rw_partition_meta_load(log->env, log->dir, &log->topic_id);
     bool readable = rc != RW_E_CORRUPT && rc != RW_E_UNSUPPORTED;
@@ -127,7 +125,7 @@ static int load_topic_id(struct rw_log *log, struct rw_uuid want)
     if (rw_uuid_is_zero(log->topic_id)) {
         /* Must be on disk before the first record: a directory without an id could be taken for
          * another topic of the same name. */
-        rc = rw_partition_meta_write(log->env, log->dir, want, log->is_new);
+        rc = rw_partition_meta_write(log->env, log->dir, want, is_new);
         if (!rc)
             log->topic_id = want;
         return rc;
@@ -139,10 +137,11 @@ static int load_topic_id(struct rw_log *log, struct rw_uuid want)
  * none. */
 static void note_closed(struct rw_log *log, bool as_closed)
 {
-    int64_t end = atomic_load(&log->end);
-    bool known = log->snapshot_at == end || log->segments[0]->base == end;
-    log->closed_end = as_closed && known && log->dir_synced == log->dir_changes ? end : -1;
-    log->closed_changes = log->dir_changes;
+    int64_t end = atomic_load(&log->state.end);
+    bool known = log->write.snapshot_at == end || log->state.segments[0]->base == end;
+    log->closed_end =
+        as_closed && known && log->state.dir_synced == log->files.dir_changes ? end : -1;
+    log->closed_changes = log->files.dir_changes;
 }
 
 static int open_once(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
@@ -152,28 +151,33 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
     if (config->segment_bytes < RW_BATCH_HEADER_SIZE || config->segment_bytes > INT32_MAX ||
         config->index_bytes_max < RW_TIME_ENTRY_SIZE || config->index_interval_bytes < 0)
         return RW_E_INVAL;
+    struct rw_log_opening opening = {.args = args, .last.at = UINT64_MAX};
     struct rw_log *log;
     int rc = log_new(env, dir, config, args, &log);
     if (rc)
         return rc;
-    log->idle_files_max = idle_files_max;
-    rc = rw_file_cache_new(env, dir, idle_files_max, &log->files);
+    log->files.idle_max = idle_files_max;
+    rc = rw_file_cache_new(env, dir, idle_files_max, &log->files.cache);
     if (!rc)
-        rc = ensure_dir(log);
+        rc = ensure_dir(log, &opening.is_new);
     const uint64_t syncs_before = atomic_load(&hints->parent_syncs->started);
     if (!rc)
-        rc = load_topic_id(log, args->topic_id);
+        rc = load_topic_id(log, args->topic_id, opening.is_new);
     if (!rc)
-        rc = rw_log_load(log, args);
-    const bool as_closed = args->clean || log->is_new;
+        rc = rw_log_load(log, &opening);
     if (!rc && !log->read_only)
-        rc = rw_log_bytes(log) == 0 ? rw_log_finish_creation(log, hints, syncs_before)
-                                    : rw_log_sync_manifest(log);
+        rc = rw_log_bytes(log) == 0
+                 ? rw_log_finish_creation(log, opening.is_new, hints, syncs_before)
+                 : rw_log_sync_manifest(log);
     if (rc) {
         log_free(log);
         return rc;
     }
-    note_closed(log, as_closed);
+    if (opening.is_standalone && log->kind == RW_LOG_OF_TOOL)
+        log->kind = RW_LOG_STANDALONE;
+    log->follow.last = opening.last;
+    log->follow.opened_mark = opening.mark;
+    note_closed(log, args->clean || opening.is_new);
     *ret_log = log;
     return RW_OK;
 }
@@ -227,16 +231,16 @@ static int close_cleanly(struct rw_log *log)
     /* Cutting the zeros has freed the reserve too. The log is whole without it. */
     if (!rc && log->config.keep_reserved && has_zeros && reserved > active->size)
         (void)active->file->ops->reserve(active->file, reserved);
-    if (!rc && log->closed_end == atomic_load(&log->end) &&
-        log->closed_changes == log->dir_changes && !log->epochs.dirty &&
-        !log->are_epochs_unsynced && !active->cut)
+    if (!rc && log->closed_end == atomic_load(&log->state.end) &&
+        log->closed_changes == log->files.dir_changes && !log->state.epochs.dirty &&
+        !log->state.are_epochs_unsynced && !active->cut)
         return rw_log_sync_manifest(log); /* the rest is as it was found */
     if (!rc)
         rc = rw_log_flush_all(log);
     if (!rc)
         rc = rw_log_write_epochs(log, true);
     if (!rc)
-        rc = rw_log_write_snapshot(log, atomic_load(&log->end), true);
+        rc = rw_log_write_snapshot(log, atomic_load(&log->state.end), true);
     /* Indexes can be rebuilt, but a clean log is opened without looking at every entry. */
     return rc ? rc : rw_log_sync_sealed(log, active);
 }
@@ -245,7 +249,7 @@ int rw_log_close(struct rw_log *log, bool clean)
 {
     if (!log)
         return RW_OK;
-    int rc = atomic_load(&log->state) ? RW_E_OFFLINE : RW_OK;
+    int rc = atomic_load(&log->files.failure) ? RW_E_OFFLINE : RW_OK;
     rw_log_lock(log);
     rw_log_take_token(log);
     rw_log_unlock(log);
@@ -265,7 +269,7 @@ int rw_log_settle(struct rw_log *log)
     rw_log_lock(log);
     rw_log_take_token(log);
     rw_log_unlock(log);
-    const int rc = atomic_load(&log->state) ? RW_E_OFFLINE : close_cleanly(log);
+    const int rc = atomic_load(&log->files.failure) ? RW_E_OFFLINE : close_cleanly(log);
     rw_log_lock(log);
     rw_log_give_token(log);
     rw_log_unlock(log);
@@ -282,7 +286,8 @@ void rw_log_configure(struct rw_log *log, const struct rw_log_config *config)
 {
     rw_log_lock(log);
     log->config = *config;
-    log->is_manifest_due |= log->manifest.is_synced_always && !rw_log_is_synced_always(log);
+    const bool was_synced_always = log->state.manifest.is_synced_always;
     rw_log_note_policy(log);
+    log->state.manifest_file.is_due |= was_synced_always && !log->state.manifest.is_synced_always;
     rw_log_unlock(log);
 }

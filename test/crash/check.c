@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "log/invariants.h"
 
 static const struct entry *entry_at(const struct model *m, int64_t offset)
 {
@@ -19,6 +20,9 @@ static bool check_bounds(struct world *w)
     const struct model *m = &w->m;
     int64_t start = rw_log_start(w->log), end = rw_log_end(w->log);
     int64_t most = m->n ? m->entries[m->n - 1].last + 1 : m->start_most;
+    const char *broken = rw_log_check_invariants(w->log);
+    if (broken)
+        return world_fail(w, "it is not true that %s", broken);
     if (start < m->start_least)
         return world_fail(w, "the start went back: %lld, checkpointed was %lld", (long long)start,
                           (long long)m->start_least);

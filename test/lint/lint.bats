@@ -206,6 +206,22 @@ objects() {
     fails circles "allows a circle: x/a -> x/b -> x/c -> x/a"
 }
 
+@test "owners: a directory changes another's part of the log, and a flag too many" {
+    local change
+    cp -r "$TOP"/src/{base,env,batch} "$TREE/src/"
+    (cd "$TOP" && cp --parents src/log/*.h src/log/*/*.h "$TREE/")
+    for change in 'log->state.bytes = 0' 'atomic_store(&log->state.end, 0)' 'rw_epochs_clear(&log->state.epochs)'; do
+        printf '#include "log/handle.h"\nvoid f(struct rw_log *log) { %s; }\n' "$change" >"$TREE/src/log/state/f.c"
+        lint owners
+        [ "$status" = 0 ]
+        mv "$TREE/src/log/state/f.c" "$TREE/src/log/write/"
+        fails owners "src/log/write:1: changes a part that it does not own: src/log/write/f.c:2"
+        rm "$TREE/src/log/write/f.c"
+    done
+    sed -i 's/bool read_only;/bool read_only, is_odd;/' "$TREE/src/log/handle.h"
+    fails owners "13 boolean fields"
+}
+
 @test "clang-tidy: a null pointer in a new file, not in an unchecked one" {
     command -v clang-tidy-14 || command -v clang-tidy || skip "clang-tidy is missing"
     cp "$TOP/.clang-tidy" "$TREE/"

@@ -260,8 +260,10 @@ static void run(uint64_t seed)
     m.t.config.preallocate = below(&m, 2);
     m.t.config.zeros_ahead_bytes = (int64_t)below(&m, 20000);
     assert_int_equal(log_test_open(&m.t, false, 0), RW_OK);
-    for (int i = 0; i < STEPS; i++)
+    for (int i = 0; i < STEPS; i++) {
         step(&m);
+        log_test_check_invariants(m.t.log);
+    }
     check_all(&m);
     log_test_deinit(&m.t);
     free(m.id);

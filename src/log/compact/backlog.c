@@ -25,15 +25,16 @@ int rw_log_load_compacted(struct rw_log *log)
 {
     struct rw_path path;
     struct rw_buf text = {0};
-    log->compacted = never_compacted;
+    log->compact.progress = never_compacted;
     int rc = rw_path_join(&path, log->dir, PROGRESS_NAME, NULL);
     if (!rc)
         rc = rw_file_load(log->env, path.s, &text);
     if (!rc)
-        rc = rw_checkpoint_parse((const char *)text.p, text.n, parse_progress, &log->compacted);
+        rc = rw_checkpoint_parse((const char *)text.p, text.n, parse_progress,
+                                 &log->compact.progress);
     rw_buf_deinit(&text);
     if (rc == RW_E_CORRUPT)
-        log->compacted = never_compacted;
+        log->compact.progress = never_compacted;
     else if (rc && rc != RW_E_NOT_FOUND)
         return rc;
     return log->read_only ? RW_OK : rw_log_forget_compacted(log, rw_log_active(log)->base);
@@ -51,29 +52,29 @@ int rw_log_save_compacted(const struct rw_log *log, const struct rw_log_compacte
 
 int rw_log_forget_compacted(struct rw_log *log, int64_t from)
 {
-    if (log->compacted.clean_offset <= from)
+    if (log->compact.progress.clean_offset <= from)
         return RW_OK;
     const int rc = rw_file_remove_in(log->env, log->dir, PROGRESS_NAME);
     if (!rc)
-        log->compacted = never_compacted;
+        log->compact.progress = never_compacted;
     return rc;
 }
 
 /* A clean offset of 0 would say that it was never compacted, and offset 0 replaces no record. */
 int rw_log_compact_again(struct rw_log *log, int64_t from)
 {
-    const struct rw_log_compacted progress = {rw_max(from, 1), log->compacted.due_ms};
-    if (log->compacted.clean_offset <= progress.clean_offset)
+    const struct rw_log_compacted progress = {rw_max(from, 1), log->compact.progress.due_ms};
+    if (log->compact.progress.clean_offset <= progress.clean_offset)
         return RW_OK;
     const int rc = rw_log_save_compacted(log, &progress);
     if (!rc)
-        log->compacted = progress;
+        log->compact.progress = progress;
     return rc;
 }
 
 int64_t rw_log_clean_offset(const struct rw_log *log)
 {
-    return log->compacted.clean_offset;
+    return log->compact.progress.clean_offset;
 }
 
 /* One record from a clock that runs ahead must not hold up the whole log. */
@@ -114,9 +115,9 @@ void rw_compaction_backlog(struct rw_log *log, int64_t stable, int64_t now_ms,
     struct rw_compaction_backlog b = {.must_roll = roll_ms <= now_ms, .next_ms = roll_ms};
     int64_t demanded_ms = INT64_MAX;
     size_t i = 0;
-    for (; i + 1 < log->segments_n && log->segments[i + 1]->base <= stable; i++) {
-        struct rw_segment *s = log->segments[i];
-        if (log->segments[i + 1]->base <= log->compacted.clean_offset) {
+    for (; i + 1 < log->state.segments_n && log->state.segments[i + 1]->base <= stable; i++) {
+        struct rw_segment *s = log->state.segments[i];
+        if (log->state.segments[i + 1]->base <= log->compact.progress.clean_offset) {
             b.clean_bytes += s->size;
             continue;
         }
@@ -128,10 +129,10 @@ void rw_compaction_backlog(struct rw_log *log, int64_t stable, int64_t now_ms,
         b.dirty_bytes += s->size;
         demanded_ms = rw_min(demanded_ms, demanded_at(log, s));
     }
-    b.below = log->segments[i]->base;
+    b.below = log->state.segments[i]->base;
     if (b.dirty_bytes)
         b.dirty_ratio = (double)b.dirty_bytes / (double)(b.dirty_bytes + b.clean_bytes);
-    int64_t due_ms = i ? rw_min(demanded_ms, log->compacted.due_ms) : INT64_MAX;
+    int64_t due_ms = i ? rw_min(demanded_ms, log->compact.progress.due_ms) : INT64_MAX;
     if (b.dirty_ratio > log->config.min_dirty_ratio)
         due_ms = now_ms;
     b.is_due = due_ms <= now_ms;

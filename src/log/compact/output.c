@@ -122,7 +122,7 @@ static int store_entries(struct rw_log *log, struct rw_segment *s)
     if (!rc)
         rc = rw_batch_index_sync(log, s);
     rw_log_lock(log);
-    log->dir_changes++; /* the name must be durable before the commit is */
+    rw_log_note_name_change(log); /* the name must be durable before the commit is */
     rw_log_unlock(log);
     return rc;
 }

@@ -13,8 +13,8 @@ static int prepare_filter(struct rw_compaction *c)
     struct rw_log *log = c->log;
     struct rw_compact_filter *f = &c->filter;
     const uint64_t secret[2] = {rw_rand_u64(log->env->rand), rw_rand_u64(log->env->rand)};
-    const int64_t base = log->segments[0]->base;
-    const int64_t clean = rw_min(log->compacted.clean_offset, c->args.below);
+    const int64_t base = log->state.segments[0]->base;
+    const int64_t clean = rw_min(log->compact.progress.clean_offset, c->args.below);
     f->next_horizon_ms = INT64_MAX;
     f->seen_below = rw_log_end(log) - c->args.unseen;
     f->now_ms = rw_wall_ms(log->env->clock) - c->args.clock_ahead_ms;
@@ -22,24 +22,25 @@ static int prepare_filter(struct rw_compaction *c)
                              c->args.map_load_factor);
     if (!rc)
         rc = rw_log_aborted(log, base, c->args.below, &f->aborted);
-    rw_producers_expire(&log->producers, f->now_ms, log->config.producer_expiry_ms);
+    rw_log_expire_producers(log, f->now_ms);
     const struct rw_epochs none = {0};
     return rc ? rc
-              : rw_filter_set_headers(f, &log->producers,
-                                      c->args.keeps_epochs ? &log->epochs : &none);
+              : rw_filter_set_headers(f, &log->write.producers,
+                                      c->args.keeps_epochs ? &log->state.epochs : &none);
 }
 
 static int hold_sources(struct rw_compaction *c)
 {
     struct rw_log *log = c->log;
-    c->sources = rw_alloc_array(log->segments_n, sizeof(*c->sources));
+    c->sources = rw_alloc_array(log->state.segments_n, sizeof(*c->sources));
     if (!c->sources)
         return RW_E_NOMEM;
     c->sources_n = rw_log_segment_at(log, c->args.below);
-    RW_ASSERT(log->segments[c->sources_n]->base == c->args.below);
-    const size_t trimmed =
-        log->is_standalone ? rw_log_segment_at(log, rw_min(rw_log_start(log), c->args.below)) : 0;
-    struct rw_segment **segments = log->segments + trimmed;
+    RW_ASSERT(log->state.segments[c->sources_n]->base == c->args.below);
+    const size_t trimmed = log->kind == RW_LOG_STANDALONE
+                               ? rw_log_segment_at(log, rw_min(rw_log_start(log), c->args.below))
+                               : 0;
+    struct rw_segment **segments = log->state.segments + trimmed;
     c->sources_n -= trimmed;
     for (size_t i = 0; i < c->sources_n; i++) {
         c->sources[i] = (struct rw_source){.segment = segments[i], .end = segments[i + 1]->base};
@@ -53,18 +54,19 @@ static int hold_sources(struct rw_compaction *c)
 static int save_aborted_below(struct rw_log *log, int64_t below)
 {
     int rc = RW_OK;
-    for (size_t i = 0; i < log->segments_n && log->segments[i]->base < below && !rc; i++)
-        if (log->segments[i]->aborted_unsaved)
-            rc = rw_log_save_aborted_of(log, log->segments[i]);
+    for (size_t i = 0; i < log->state.segments_n && log->state.segments[i]->base < below && !rc;
+         i++)
+        if (log->state.segments[i]->aborted_unsaved)
+            rc = rw_log_save_aborted_of(log, log->state.segments[i]);
     return rc;
 }
 
 int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *args,
                         struct rw_compaction **ret_compaction)
 {
-    RW_ASSERT(!log->compacting && !log->read_only);
+    RW_ASSERT(!log->compact.pass && !log->read_only);
     /* A pass does not read the corrupt end of a segment, and would drop it without an error. */
-    if (log->is_standalone && rw_log_is_damaged(log))
+    if (log->kind == RW_LOG_STANDALONE && rw_log_is_damaged(log))
         return RW_E_CORRUPT;
     if (!rw_log_knows_aborted_from(log, rw_log_start(log)))
         return RW_E_CORRUPT;
@@ -75,7 +77,7 @@ int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *arg
     if (!c)
         return RW_E_NOMEM;
     *c = (struct rw_compaction){
-        .log = log, .config = log->config, .args = *args, .progress = log->compacted};
+        .log = log, .config = log->config, .args = *args, .progress = log->compact.progress};
     if (args->io_bytes < IO_BYTES_MIN)
         c->args.io_bytes = IO_BYTES_MIN;
     rc = prepare_filter(c);
@@ -86,7 +88,7 @@ int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *arg
         rw_free(c);
         return rc;
     }
-    log->compacting = true;
+    log->compact.pass = c;
     *ret_compaction = c;
     return RW_OK;
 }
@@ -141,8 +143,9 @@ static int skip_trimmed_corruption(struct rw_compaction *c, struct rw_source *so
 
 static int begin_mapping(struct rw_compaction *c)
 {
-    const int rc =
-        c->log->is_standalone && c->sources_n ? skip_trimmed_corruption(c, c->sources) : RW_OK;
+    const int rc = c->log->kind == RW_LOG_STANDALONE && c->sources_n
+                       ? skip_trimmed_corruption(c, c->sources)
+                       : RW_OK;
     if (rc)
         return rc;
     size_t first_dirty = 0;
@@ -257,20 +260,14 @@ void rw_compaction_install(struct rw_compaction *c)
     const size_t n = c->current - c->group.first + 1;
     rw_log_lock(log);
     const size_t at = rw_log_segment_at(log, output->base);
-    const uint64_t bytes_before = log->bytes;
+    const uint64_t bytes_before = log->state.bytes;
     for (size_t i = 0; i < n; i++) {
-        struct rw_segment *old = log->segments[at + i];
+        struct rw_segment *old = log->state.segments[at + i];
         RW_ASSERT(old == c->sources[c->group.first + i].segment);
         old->replaced = true;
-        log->bytes -= old->size;
-        rw_segment_unref(old);
     }
-    log->segments[at] = output;
-    memmove(log->segments + at + 1, log->segments + at + n,
-            (log->segments_n - at - n) * sizeof(*log->segments));
-    log->segments_n -= n - 1;
-    log->bytes += output->size;
-    c->stats.bytes_freed += (int64_t)bytes_before - (int64_t)log->bytes;
+    rw_log_replace_segments(log, at, n, output);
+    c->stats.bytes_freed += (int64_t)bytes_before - (int64_t)log->state.bytes;
     rw_log_unlock(log);
     rw_pass_begin_group(c, c->current + 1);
 }
@@ -288,8 +285,8 @@ const struct rw_compaction_stats *rw_compaction_stats(const struct rw_compaction
 void rw_compaction_end(struct rw_compaction *c)
 {
     RW_ASSERT(c->phase == RW_PASS_OVER);
-    c->log->compacted = c->progress;
-    c->log->compacting = false;
+    c->log->compact.progress = c->progress;
+    c->log->compact.pass = NULL;
     rw_scan_deinit(&c->scan);
     rw_buf_deinit(&c->unwritten);
     rw_free(c->sources);

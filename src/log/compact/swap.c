@@ -116,8 +116,8 @@ int rw_swap_complete(const struct rw_log *log, int64_t base, int64_t end)
 
 int rw_swap_check_current(const struct rw_log *log)
 {
-    for (size_t i = 0; i < log->segments_n; i++) {
-        const struct rw_segment *s = log->segments[i];
+    for (size_t i = 0; i < log->state.segments_n; i++) {
+        const struct rw_segment *s = log->state.segments[i];
         uint64_t id;
         /* In the order in which the names appear, so that a swap can not slip through. */
         int rc = rw_segment_file_id(log->env, log->dir, s->base, RW_SUFFIX_SWAP, &id);

@@ -24,17 +24,17 @@ void rw_log_summarize(struct rw_log *log, struct rw_log_summary *ret_summary)
     struct rw_log_summary s;
     rw_log_summary_init(&s);
     rw_log_lock(log);
-    s.start = atomic_load(&log->start);
-    s.end = atomic_load(&log->end);
-    s.start_epoch = rw_epochs_at(&log->epochs, s.start);
-    s.latest_epoch = rw_epochs_latest(&log->epochs);
-    s.bytes = log->bytes;
+    s.start = atomic_load(&log->state.start);
+    s.end = atomic_load(&log->state.end);
+    s.start_epoch = rw_epochs_at(&log->state.epochs, s.start);
+    s.latest_epoch = rw_epochs_latest(&log->state.epochs);
+    s.bytes = log->state.bytes;
     rw_log_unlock(log);
     /* Segments are the writer's to add and to remove. */
-    s.oldest_bytes = log->segments[0]->size;
+    s.oldest_bytes = log->state.segments[0]->size;
     s.oldest_end = rw_log_segment_end(log, 0);
-    if (s.oldest_bytes || log->segments_n > 1)
-        s.oldest_ms = rw_log_newest_ms(log, log->segments[0]);
+    if (s.oldest_bytes || log->state.segments_n > 1)
+        s.oldest_ms = rw_log_newest_ms(log, log->state.segments[0]);
     *ret_summary = s;
 }
 

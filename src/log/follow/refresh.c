@@ -3,8 +3,6 @@
  * writer may be in the middle of anything: incomplete batches and inconsistent states are left for
  * the next refresh. Corruption is told from an incomplete batch as in recovery (verdict.h), and
  * becomes part of the log, so that readers get an error there and can continue after it.
- *
- * Invariant: a reader that loads the start first always sees start <= end.
  */
 #include "log/follow/refresh.h"
 
@@ -47,18 +45,10 @@ static int is_gone(struct rw_log *log, const struct rw_segment *s, bool *ret_gon
     return rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
 
-/* [L] The end is never below the start, also while the writer makes a batch smaller that has both
- * in it. */
+/* [L] */
 static void set_bounds(struct rw_log *log, int64_t start)
 {
-    if (start < log->segments[0]->base)
-        start = log->segments[0]->base;
-    int64_t end = rw_max(rw_max(log->last_end, atomic_load(&log->corrupt_end)), start);
-    if (end < atomic_load(&log->start))
-        atomic_store(&log->start, start);
-    atomic_store(&log->end, end);
-    atomic_store(&log->durable, end);
-    atomic_store(&log->start, start);
+    rw_log_mirror_offsets(log, start, log->follow.last.end);
 }
 
 /* How many segments are left of those that were seen: the writer may have removed some at the
@@ -66,9 +56,9 @@ static void set_bounds(struct rw_log *log, int64_t start)
 static int count_left(struct rw_log *log, size_t *ret_left)
 {
     bool gone = true;
-    size_t left = log->segments_n;
+    size_t left = log->state.segments_n;
     int rc = RW_OK;
-    while (left && !(rc = is_gone(log, log->segments[left - 1], &gone)) && gone)
+    while (left && !(rc = is_gone(log, log->state.segments[left - 1], &gone)) && gone)
         left--;
     *ret_left = left;
     return rc;
@@ -97,12 +87,12 @@ static int was_cut(struct rw_log *log, struct rw_segment *s, uint64_t file_size,
     struct rw_batch batch;
     size_t n = 0;
     *ret_cut = file_size < s->size;
-    if (*ret_cut || !s->size || !log->last_known)
+    if (*ret_cut || !s->size || log->follow.last.at == UINT64_MAX)
         return RW_OK;
-    int rc = rw_file_read_at(s->file, log->last_at, p, sizeof(p), &n);
+    int rc = rw_file_read_at(s->file, log->follow.last.at, p, sizeof(p), &n);
     if (!rc)
-        *ret_cut = rw_batch_decode(p, n, &batch) != RW_OK || batch.crc != log->last_crc ||
-                   rw_batch_last_offset(&batch) + 1 != log->last_end;
+        *ret_cut = rw_batch_decode(p, n, &batch) != RW_OK || batch.crc != log->follow.last.crc ||
+                   rw_batch_last_offset(&batch) + 1 != log->follow.last.end;
     return rc;
 }
 
@@ -141,7 +131,7 @@ static int scan_new_batches(struct rw_log *log, struct rw_segment *s, uint64_t f
     uint64_t file_size;
     int rc = s->file->ops->size(s->file, &file_size);
     /* New batches of a log without gaps follow from their predecessors, unless they are corrupt. */
-    if (!rc && (!log->contiguous || from == 0 || end < synced))
+    if (!rc && (!log->state.contiguous || from == 0 || end < synced))
         rc = rw_batch_index_load(log, s);
     if (rc)
         return rc;
@@ -168,15 +158,14 @@ static int scan_new_batches(struct rw_log *log, struct rw_segment *s, uint64_t f
 static void publish_new_end(struct rw_log *log, const struct seen *seen)
 {
     struct rw_segment *s = rw_log_active(log);
-    log->bytes = log->bytes - s->size + seen->size;
-    s->size = seen->size;
+    rw_log_resize_active(log, seen->size);
     if (seen->max_timestamp > s->max_timestamp) {
         s->max_timestamp = seen->max_timestamp;
         s->max_timestamp_offset = seen->max_timestamp_offset;
     }
-    log->last_end = seen->end;
+    log->follow.last.end = seen->end;
     if (seen->any)
-        rw_log_remember_last(log, seen->last_at, seen->last_crc);
+        log->follow.last = (struct rw_last_batch){seen->last_at, seen->last_crc, seen->end};
 }
 
 /* The writer took something back: the first `left` segments are still there, and the last of them
@@ -188,7 +177,7 @@ static int go_back(struct rw_log *log, size_t left, int64_t synced)
     int rc = left ? RW_OK : open_first(log, &fresh);
     if (rc || (!left && !fresh))
         return rc; /* he is in the middle of it */
-    struct rw_segment *s = left ? log->segments[left - 1] : fresh;
+    struct rw_segment *s = left ? log->state.segments[left - 1] : fresh;
     rw_reader_index_clear(log, s);
     rc = rw_segment_activate(s);
     if (!rc)
@@ -198,20 +187,16 @@ static int go_back(struct rw_log *log, size_t left, int64_t synced)
         return rc;
     }
     rw_log_lock(log);
-    for (size_t i = left; i < log->segments_n; i++) {
-        log->bytes -= log->segments[i]->size;
-        rw_segment_unref(log->segments[i]);
-    }
-    log->segments_n = left;
+    rw_log_replace_segments(log, left, log->state.segments_n - left, NULL);
     if (fresh)
         rw_log_push_segment(log, fresh);
     s->sealed = false;
     s->max_timestamp = s->max_timestamp_offset = -1;
-    log->last_known = false;
-    (void)rw_ranges_remove(&log->manifest.damage, (struct rw_range){s->base, INT64_MAX});
+    log->follow.last.at = UINT64_MAX;
+    rw_log_forget_damage_from(log, s->base);
     publish_new_end(log, &seen);
-    set_bounds(log, fresh ? fresh->base : atomic_load(&log->start));
-    atomic_fetch_add(&log->rewinds, 1);
+    set_bounds(log, fresh ? fresh->base : atomic_load(&log->state.start));
+    atomic_fetch_add(&log->follow.rewinds, 1);
     rw_log_unlock(log);
     return RW_OK;
 }
@@ -227,29 +212,29 @@ static int follow_active(struct rw_log *log, int64_t synced)
     if (!rc)
         rc = was_cut(log, s, file_size, &cut);
     if (rc || cut)
-        return rc ? rc : go_back(log, log->segments_n, synced);
+        return rc ? rc : go_back(log, log->state.segments_n, synced);
     /* Most of the time only zeros follow, and then no more than a header is read of them. */
     bool is_idle = file_size == s->size;
-    if (!is_idle && log->last_end >= synced)
+    if (!is_idle && log->follow.last.end >= synced)
         rc = rw_scan_is_zero(s->file, s->size, s->size + RW_BATCH_HEADER_SIZE, &is_idle);
     if (rc || is_idle)
         return rc;
-    rc = scan_new_batches(log, s, s->size, log->last_end, synced, &seen);
+    rc = scan_new_batches(log, s, s->size, log->follow.last.end, synced, &seen);
     /* After a truncation, the scan may have begun inside of a new batch. */
     if (!rc && seen.has_skipped)
         rc = was_cut(log, s, file_size, &cut);
     if (rc || cut)
-        return rc ? rc : go_back(log, log->segments_n, synced);
+        return rc ? rc : go_back(log, log->state.segments_n, synced);
     rw_log_lock(log);
     publish_new_end(log, &seen);
-    set_bounds(log, atomic_load(&log->start));
+    set_bounds(log, atomic_load(&log->state.start));
     rw_log_unlock(log);
     return RW_OK;
 }
 
 unsigned rw_log_rewinds(const struct rw_log *log)
 {
-    return atomic_load(&log->rewinds);
+    return atomic_load(&log->follow.rewinds);
 }
 
 /* Takes in the segment after the active one; 1 when there was one, or may be. */
@@ -281,11 +266,11 @@ static int next_segment(struct rw_log *log, struct newer *n)
     rw_segment_deactivate(rw_log_active(log));
     rw_log_lock(log);
     rw_log_active(log)->sealed = true;
-    rw_log_active(log)->is_whole = !log->contiguous;
+    rw_log_active(log)->is_whole = !log->state.contiguous;
     rw_log_push_segment(log, s);
-    log->last_end = s->base;
-    log->last_known = false;
-    set_bounds(log, atomic_load(&log->start));
+    log->follow.last.end = s->base;
+    log->follow.last.at = UINT64_MAX;
+    set_bounds(log, atomic_load(&log->state.start));
     rw_log_unlock(log);
     return 1;
 }
@@ -295,15 +280,11 @@ static void drop_gone(struct rw_log *log, int64_t lowest)
 {
     rw_log_lock(log);
     size_t n = 0;
-    while (n + 1 < log->segments_n && log->segments[n]->base < lowest) {
-        log->bytes -= log->segments[n]->size;
-        rw_segment_unref(log->segments[n]);
+    while (n + 1 < log->state.segments_n && log->state.segments[n]->base < lowest)
         n++;
-    }
     if (n) {
-        memmove(log->segments, log->segments + n, (log->segments_n - n) * sizeof(*log->segments));
-        log->segments_n -= n;
-        set_bounds(log, atomic_load(&log->start));
+        rw_log_replace_segments(log, 0, n, NULL);
+        set_bounds(log, atomic_load(&log->state.start));
     }
     rw_log_unlock(log);
 }
@@ -314,7 +295,7 @@ static int follow_contiguous(struct rw_log *log, int64_t synced)
     size_t left;
     int rc = count_left(log, &left);
     if (!rc)
-        rc = left < log->segments_n ? go_back(log, left, synced) : follow_active(log, synced);
+        rc = left < log->state.segments_n ? go_back(log, left, synced) : follow_active(log, synced);
     while (!rc && (rc = next_segment(log, &n)) == 1)
         rc = follow_active(log, synced);
     if (rc)
@@ -331,32 +312,16 @@ static int reopen_segments(struct rw_log *log, int64_t synced)
     const struct rw_log_open_args args = {.read_only = true, .clean = true, .synced = synced};
     struct rw_log *fresh;
     int rc =
-        rw_log_open_keeping(log->env, log->dir, &log->config, &args, log->idle_files_max, &fresh);
+        rw_log_open_keeping(log->env, log->dir, &log->config, &args, log->files.idle_max, &fresh);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     rw_log_lock(log);
-    struct rw_segment **old = log->segments;
-    const size_t old_n = log->segments_n;
-    struct rw_file_cache *old_files = log->files;
-    for (size_t i = 0; i < old_n; i++)
-        old[i]->replaced = true;
-    log->files = fresh->files;
-    log->segments = fresh->segments;
-    log->segments_n = fresh->segments_n;
-    log->segments_cap = fresh->segments_cap;
-    log->bytes = fresh->bytes;
-    log->ignores_entries = fresh->ignores_entries;
-    log->manifest.damage = fresh->manifest.damage;
-    log->last_end = fresh->last_end;
-    log->last_at = fresh->last_at;
-    log->last_crc = fresh->last_crc;
-    log->last_known = fresh->last_known;
-    set_bounds(log, rw_log_start(log) <= log->last_end ? rw_log_start(log) : 0);
-    atomic_fetch_add(&log->rewinds, 1);
+    rw_log_exchange_files(log, fresh);
+    rw_log_exchange_segments(log, fresh);
+    log->follow.last = fresh->follow.last;
+    set_bounds(log, rw_log_start(log) <= log->follow.last.end ? rw_log_start(log) : 0);
+    atomic_fetch_add(&log->follow.rewinds, 1);
     rw_log_unlock(log);
-    fresh->files = old_files;
-    fresh->segments = old;
-    fresh->segments_n = old_n;
     return rw_log_close(fresh, false);
 }
 
@@ -374,11 +339,11 @@ static int follow_compacted(struct rw_log *log, int64_t synced)
 
 static int follow_directory(struct rw_log *log, int64_t synced)
 {
-    int rc = log->contiguous ? follow_contiguous(log, synced) : follow_compacted(log, synced);
-    if (!rc && log->contiguous && !rw_log_is_marked_contiguous(log)) {
-        log->contiguous = false;
+    int rc = log->state.contiguous ? follow_contiguous(log, synced) : follow_compacted(log, synced);
+    if (!rc && log->state.contiguous && !rw_log_is_marked_contiguous(log)) {
+        rw_log_expect_gaps(log);
         rc = reopen_segments(log, synced);
-    } else if ((!rc || rc == RW_E_NOT_FOUND) && rw_file_cache_is_stale(log->files)) {
+    } else if ((!rc || rc == RW_E_NOT_FOUND) && rw_file_cache_is_stale(log->files.cache)) {
         rc = reopen_segments(log, synced);
     }
     return rc;
@@ -387,8 +352,8 @@ static int follow_directory(struct rw_log *log, int64_t synced)
 static void publish_bounds(struct rw_log *log, int64_t start, int64_t corrupt_end)
 {
     rw_log_lock(log);
-    atomic_store(&log->corrupt_end, corrupt_end);
-    set_bounds(log, start <= rw_max(log->last_end, corrupt_end) ? start : rw_log_start(log));
+    rw_log_set_corrupt_end(log, corrupt_end);
+    set_bounds(log, start <= rw_max(log->follow.last.end, corrupt_end) ? start : rw_log_start(log));
     rw_log_unlock(log);
 }
 
@@ -421,10 +386,10 @@ static int read_mark(struct rw_log *log, int64_t *mark)
 
 int64_t rw_log_marked_end(struct rw_log *log)
 {
-    int64_t mark = log->last_end;
-    if (log->opened_mark <= mark)
-        return rw_max(log->opened_mark, rw_log_mark_of_lost_segment(log));
-    return read_mark(log, &mark) ? log->opened_mark : rw_min(mark, log->opened_mark);
+    int64_t mark = log->follow.last.end;
+    if (log->follow.opened_mark <= mark)
+        return rw_max(log->follow.opened_mark, rw_log_mark_of_lost_segment(log));
+    return read_mark(log, &mark) ? log->follow.opened_mark : rw_min(mark, log->follow.opened_mark);
 }
 
 /* 1: the records from the end up to `synced` are lost. A writer lowers the marks before it
@@ -435,11 +400,12 @@ static int is_end_lost(struct rw_log *log, int64_t synced)
     struct rw_inventory inventory = {.env = log->env, .dir = log->dir, .is_own = true};
     struct rw_log_facts facts;
     const char *slash = strrchr(log->dir, '/');
-    int64_t mark = log->last_end;
+    int64_t mark = log->follow.last.end;
     int rc = read_mark(log, &mark);
     if (rc || mark >= synced)
         return rc ? rc : 1;
-    if (!log->is_standalone || !(log->contiguous || log->had_entries))
+    if (log->kind != RW_LOG_STANDALONE ||
+        !(log->state.contiguous || log->files.entries == RW_ENTRIES_CURRENT))
         return 0;
     rc = rw_inventory_look_up(&inventory, slash ? slash + 1 : log->dir, &facts);
     rw_inventory_deinit(&inventory);
@@ -450,14 +416,14 @@ static int is_end_lost(struct rw_log *log, int64_t synced)
  * before a second scan began, and that one stops too, the rest is corrupt or lost. */
 static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t *ret_end)
 {
-    int64_t synced = rw_max(recovery_point, log->last_end);
+    int64_t synced = rw_max(recovery_point, log->follow.last.end);
     int rc = read_mark(log, &synced);
-    if (rc || synced == log->last_end)
+    if (rc || synced == log->follow.last.end)
         return rc;
     rc = follow_active(log, synced);
-    if (!rc && log->last_end < synced) /* they may lie in a new segment */
+    if (!rc && log->follow.last.end < synced) /* they may lie in a new segment */
         rc = follow_directory(log, synced);
-    if (rc || log->last_end >= synced)
+    if (rc || log->follow.last.end >= synced)
         return rc;
     rc = has_unread_bytes(log);
     if (rc == 0)
@@ -473,11 +439,12 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
     int64_t corrupt_end = 0;
     if (!log->read_only)
         return RW_E_INVAL;
-    int rc = args->has_same_files && !rw_file_cache_is_stale(log->files)
+    int rc = args->has_same_files && !rw_file_cache_is_stale(log->files.cache)
                  ? follow_active(log, args->synced)
                  : follow_directory(log, args->synced);
-    const bool is_short = (log->is_standalone && log->last_end < args->synced) ||
-                          log->last_end < rw_entry_end_offset(&rw_log_active(log)->batches.last);
+    const bool is_short =
+        (log->kind == RW_LOG_STANDALONE && log->follow.last.end < args->synced) ||
+        log->follow.last.end < rw_entry_end_offset(&rw_log_active(log)->batches.last);
     if (!rc && (is_short || (rc = has_unread_bytes(log)) == 1))
         rc = find_corrupt_end(log, args->synced, &corrupt_end);
     if (!rc)
@@ -488,6 +455,6 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
 void rw_log_pin_segments(struct rw_log *log, int64_t descriptors)
 {
     /* A segment that cannot be opened now fails when it is read. */
-    for (size_t i = 0; i < log->segments_n && (int64_t)i < descriptors / RW_LOG_FILES; i++)
-        (void)!rw_segment_activate(log->segments[i]);
+    for (size_t i = 0; i < log->state.segments_n && (int64_t)i < descriptors / RW_LOG_FILES; i++)
+        (void)!rw_segment_activate(log->state.segments[i]);
 }

@@ -46,7 +46,7 @@ void rw_log_scan(struct rw_log *log, struct rw_segment *s, uint64_t at, uint64_t
 {
     rw_scan_init(ret_scan, s->file, at, size, room, chunk);
     rw_entry_cursor_init(&ret_scan->entries, log, s);
-    rw_scan_expect(ret_scan, s->base, below, atomic_load(&log->contiguous));
+    rw_scan_expect(ret_scan, s->base, below, atomic_load(&log->state.contiguous));
 }
 
 static int scan_next_whole(struct rw_scan *scan)
@@ -245,7 +245,7 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     if (ret_range->n < first)
         return RW_OK;
     /* Without gaps, a reader can tell a corrupt offset itself. Raft depends on every epoch. */
-    if (log->is_metadata || (!checks && !log->contiguous))
+    if (log->kind == RW_LOG_METADATA || (!checks && !log->state.contiguous))
         rc = rw_log_check_headers(log, s, size, next, ret_range);
     return rc || !checks ? rc : rw_log_check_range(log, s, size, next, ret_range);
 }
@@ -254,7 +254,7 @@ static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t 
                       bool min_one, bool checks, struct rw_log_range *ret_range)
 {
     struct rw_log_range range = {.first_offset = -1};
-    if (offset < atomic_load(&log->start) || offset > atomic_load(&log->end))
+    if (offset < atomic_load(&log->state.start) || offset > atomic_load(&log->state.end))
         return RW_E_RANGE;
     if (rw_tail_read(log, offset, below, max_bytes, min_one, ret_range))
         return RW_OK;
@@ -276,7 +276,7 @@ static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t 
                           &range);
         if (last && range.n)
             rw_tail_note_miss(log, size - range.at);
-        if (!rc && !range.n && last && offset < atomic_load(&log->corrupt_end))
+        if (!rc && !range.n && last && offset < atomic_load(&log->state.corrupt_end))
             rc = RW_E_CORRUPT;
         if (bounded || last)
             break;
@@ -298,7 +298,7 @@ static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t 
 int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes, bool min_one,
                 struct rw_log_range *ret_range)
 {
-    return read_range(log, offset, below, max_bytes, min_one, log->is_served, ret_range);
+    return read_range(log, offset, below, max_bytes, min_one, rw_log_is_served(log), ret_range);
 }
 
 int rw_log_read_unchecked(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
@@ -351,7 +351,7 @@ static bool are_entries_warm(struct rw_log *log, struct rw_segment *s, uint64_t 
 {
     rw_log_lock(log);
     struct rw_file *file = s->batches.file;
-    const bool is_adopted = s->batches.is_complete || !log->is_served;
+    const bool is_adopted = s->batches.is_complete || !rw_log_is_served(log);
     const uint64_t bytes = (uint64_t)s->batches.n * RW_ENTRY_BYTES - s->batches.waiting.n;
     rw_log_unlock(log);
     const uint64_t first = bytes * from / (size + 1), below = bytes * to / (size + 1);
@@ -407,14 +407,14 @@ int rw_log_peek(struct rw_log *log, int64_t offset, uint8_t *room, size_t room_n
                 size_t *ret_n)
 {
     *ret_at = *ret_n = 0;
-    if (offset < atomic_load(&log->start) || offset > atomic_load(&log->end))
+    if (offset < atomic_load(&log->state.start) || offset > atomic_load(&log->state.end))
         return RW_E_RANGE;
     uint64_t size;
     int64_t next;
     bool last;
     /* Among gaps, only the batch index can confirm an offset. */
     struct rw_segment *s =
-        log->contiguous ? rw_log_hold(log, offset, NULL, &size, &next, &last) : NULL;
+        log->state.contiguous ? rw_log_hold(log, offset, NULL, &size, &next, &last) : NULL;
     if (!s)
         return RW_OK;
     struct rw_offset_entry e;

@@ -19,7 +19,7 @@ static struct rw_stretch unchecked_part(struct rw_log *log, struct rw_segment *s
 uint64_t rw_log_unchecked_bytes(struct rw_log *log, struct rw_segment *s, uint64_t from,
                                 uint64_t to)
 {
-    if (!log->is_served)
+    if (!rw_log_is_served(log))
         return 0;
     const struct rw_stretch rest = unchecked_part(log, s, from, to);
     return rest.to - rest.from;

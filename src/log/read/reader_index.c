@@ -59,8 +59,9 @@ void rw_reader_index_release(struct rw_log *log, int64_t next_base)
         rw_segment_unref(fresh);
         return;
     }
+    rw_segment_ref(old); /* its files are closed without the mutex */
     rw_log_lock(log);
-    log->segments[log->segments_n - 1] = fresh;
+    rw_log_replace_segments(log, log->state.segments_n - 1, 1, fresh);
     rw_log_unlock(log);
     rw_segment_unref(old);
 }

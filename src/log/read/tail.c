@@ -95,11 +95,11 @@ static bool fits(size_t capacity, size_t n, size_t batches)
 
 static void replace(struct rw_log *log, struct rw_tail *fresh)
 {
-    struct rw_tail *old = log->tail;
+    struct rw_tail *old = log->read.tail;
     if (!old && !fresh)
         return;
     rw_log_lock(log);
-    log->tail = fresh;
+    log->read.tail = fresh;
     rw_log_unlock(log);
     rw_tail_unref(old);
 }
@@ -135,16 +135,16 @@ static void copy_newest(struct rw_tail *to, const struct rw_tail *from)
 
 void rw_tail_prepare(struct rw_log *log, size_t n, size_t batches, int64_t now_ms)
 {
-    struct rw_tail *old = log->tail, *fresh = NULL;
+    struct rw_tail *old = log->read.tail, *fresh = NULL;
     if (old && n <= APPEND_BYTES_MAX &&
         fits(old->capacity, start_of(old, old->n) + n, old->n + batches)) {
         old->is_fresh = true;
         return;
     }
     /* Nothing is copied for a log whose end nobody has read since its last buffer was made. */
-    if (log->pool && n <= APPEND_BYTES_MAX && atomic_load(&log->is_followed)) {
-        atomic_store(&log->is_followed, false);
-        fresh = tail_new(log->pool, next_capacity(old, n, batches, now_ms), now_ms);
+    if (log->read.pool && n <= APPEND_BYTES_MAX && atomic_load(&log->read.is_followed)) {
+        atomic_store(&log->read.is_followed, false);
+        fresh = tail_new(log->read.pool, next_capacity(old, n, batches, now_ms), now_ms);
     }
     if (fresh && old)
         copy_newest(fresh, old);
@@ -153,7 +153,7 @@ void rw_tail_prepare(struct rw_log *log, size_t n, size_t batches, int64_t now_m
 
 void rw_tail_add(struct rw_log *log, const struct rw_batch *b, const uint8_t *bytes, uint64_t at)
 {
-    struct rw_tail *t = log->tail;
+    struct rw_tail *t = log->read.tail;
     if (!t)
         return;
     if (t->n == 0) {
@@ -173,24 +173,24 @@ void rw_tail_drop(struct rw_log *log)
 
 void rw_log_use_pool(struct rw_log *log, struct rw_log_pool *pool)
 {
-    log->pool = pool;
+    log->read.pool = pool;
 }
 
 bool rw_log_age_tail(struct rw_log *log)
 {
-    if (log->tail && !log->tail->is_fresh)
+    if (log->read.tail && !log->read.tail->is_fresh)
         rw_tail_drop(log);
-    if (log->tail)
-        log->tail->is_fresh = false;
-    return log->tail != NULL;
+    if (log->read.tail)
+        log->read.tail->is_fresh = false;
+    return log->read.tail != NULL;
 }
 
 /* ---- readers ---- */
 
 static void note_followed(struct rw_log *log)
 {
-    if (!atomic_load_explicit(&log->is_followed, memory_order_relaxed))
-        atomic_store(&log->is_followed, true);
+    if (!atomic_load_explicit(&log->read.is_followed, memory_order_relaxed))
+        atomic_store(&log->read.is_followed, true);
 }
 
 void rw_tail_note_miss(struct rw_log *log, uint64_t behind)
@@ -202,8 +202,8 @@ void rw_tail_note_miss(struct rw_log *log, uint64_t behind)
 /* [L] Batches come into the tail before the end of the log passes them. */
 static bool has(const struct rw_log *log, int64_t offset)
 {
-    const struct rw_tail *t = log->tail;
-    return t && t->n > 0 && offset >= t->first_offset && offset < atomic_load(&log->end) &&
+    const struct rw_tail *t = log->read.tail;
+    return t && t->n > 0 && offset >= t->first_offset && offset < atomic_load(&log->state.end) &&
            offset <= t->places[t->n - 1].last_offset;
 }
 
@@ -225,7 +225,7 @@ static size_t find_place(const struct rw_tail *t, int64_t offset)
 static struct rw_log_range find_range(struct rw_log *log, int64_t offset, int64_t below,
                                       size_t max_bytes, bool min_one)
 {
-    struct rw_tail *t = log->tail;
+    struct rw_tail *t = log->read.tail;
     struct rw_segment *s = rw_log_active(log);
     const size_t first = find_place(t, offset), stop = find_place(t, below),
                  start = start_of(t, first);
@@ -262,7 +262,7 @@ bool rw_tail_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_
                   struct rw_log_range *ret_range)
 {
     rw_log_lock(log);
-    const int64_t end = atomic_load(&log->end);
+    const int64_t end = atomic_load(&log->state.end);
     const bool is_there = has(log, offset);
     if (is_there)
         *ret_range = find_range(log, offset, below < end ? below : end, max_bytes, min_one);

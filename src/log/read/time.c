@@ -23,7 +23,7 @@ static uint64_t start_position(struct rw_log *log, struct rw_segment *s, uint64_
     struct rw_locate at = {.at = size};
     const struct rw_time_entry e = rw_time_entry_decode(bytes);
     const int64_t offset = s->base + e.relative;
-    const bool possible = e.relative >= 0 && offset < atomic_load(&log->end);
+    const bool possible = e.relative >= 0 && offset < atomic_load(&log->state.end);
     int rc = possible ? rw_log_locate(log, s, size, end, offset, &at) : RW_OK;
     /* A wrong hint costs time only: the entry says the largest timestamp of its batch. */
     if (!rc && at.at < size && at.batch.max_timestamp == e.timestamp)
@@ -59,7 +59,7 @@ static int find_in_segment(struct rw_log *log, struct rw_segment *s, uint64_t si
 {
     struct rw_scan scan;
     struct rw_records records = {0};
-    int64_t from = atomic_load(&log->start);
+    int64_t from = atomic_load(&log->state.start);
     rw_log_scan(log, s, start_position(log, s, size, end, ts), size, end, NULL, CHUNK, &scan);
     int rc = 1, found = 0;
     while (rc == 1 && !found) {
@@ -92,7 +92,7 @@ int rw_log_find_time(struct rw_log *log, int64_t ts, int64_t below,
     do {
         uint64_t size;
         struct rw_segment *held =
-            rw_log_hold(log, atomic_load(&log->start), s, &size, &next, &last);
+            rw_log_hold(log, atomic_load(&log->state.start), s, &size, &next, &last);
         rw_segment_unref(s);
         s = held;
         if (!s)
@@ -123,8 +123,8 @@ static struct newest hold_newest(struct rw_log *log, int64_t base, int64_t below
 {
     struct newest best = {.timestamp = -1, .offset = -1};
     rw_log_lock(log);
-    for (size_t i = 0; i < log->segments_n; i++) {
-        struct rw_segment *s = log->segments[i];
+    for (size_t i = 0; i < log->state.segments_n; i++) {
+        struct rw_segment *s = log->state.segments[i];
         if (s->base >= base && s->base < below && s->max_timestamp > best.timestamp)
             best = (struct newest){s, s->size, rw_log_segment_end(log, i), s->max_timestamp,
                                    s->max_timestamp_offset};
@@ -282,7 +282,7 @@ static int find_newest_kept(struct rw_log *log, int64_t start, int64_t below,
 
 int rw_log_max_time(struct rw_log *log, int64_t below, struct rw_log_position *ret_position)
 {
-    const int64_t start = atomic_load(&log->start), end = atomic_load(&log->end);
+    const int64_t start = atomic_load(&log->state.start), end = atomic_load(&log->state.end);
     if (below > end)
         below = end;
     struct newest n = hold_newest(log, 0, below);

@@ -100,8 +100,8 @@ static int check_batch(struct check *c, struct rw_scan *scan)
 static bool has_corrupt_tail(const struct check *c)
 {
     return c->next < c->end &&
-           (c->end == atomic_load(&c->log->corrupt_end) ||
-            (c->log->is_standalone &&
+           (c->end == atomic_load(&c->log->state.corrupt_end) ||
+            (c->log->kind == RW_LOG_STANDALONE &&
              rw_log_has_damage_in(c->log, (struct rw_range){c->end - 1, c->end})));
 }
 
@@ -138,7 +138,7 @@ static int check_log(struct check *c)
     }
     rw_scan_deinit(&scan);
     /* What lies below the start is not missed: an empty log may end behind its last batch. */
-    if (rc || !hole || atomic_load(&c->log->start) >= c->end)
+    if (rc || !hole || atomic_load(&c->log->state.start) >= c->end)
         return rc;
     if (has_corrupt_tail(c))
         damage(c, RW_SUFFIX_LOG, c->size, c->next, RW_E_CORRUPT,
@@ -205,8 +205,8 @@ static int check_indexes(struct check *c, const struct rw_index_view *offsets,
  * batch look like a gap, which rw_log_locate() rules out only in a standalone log. */
 static int find_trimmed(struct check *c)
 {
-    const bool is_standalone = c->log->is_standalone;
-    const int64_t start = is_standalone ? atomic_load(&c->log->start) : c->v->deleted_below;
+    const bool is_standalone = c->log->kind == RW_LOG_STANDALONE;
+    const int64_t start = is_standalone ? atomic_load(&c->log->state.start) : c->v->deleted_below;
     struct rw_locate first = {.at = c->size};
     c->trimmed = 0;
     if (start <= c->s->base)
@@ -229,7 +229,7 @@ int rw_log_verify(struct rw_log *log, struct rw_log_verify *v)
     bool last = true;
     do {
         struct rw_segment *s =
-            rw_log_hold(log, atomic_load(&log->start), c.s, &c.size, &c.end, &last);
+            rw_log_hold(log, atomic_load(&log->state.start), c.s, &c.size, &c.end, &last);
         rw_segment_unref(c.s);
         c.s = s;
         if (!s)
@@ -259,7 +259,7 @@ static int add_up_rests(struct rw_log *log, bool with_last, uint64_t *ret_bytes)
         uint64_t size, bytes = 0;
         int64_t next;
         struct rw_segment *s =
-            rw_log_hold(log, atomic_load(&log->start), before, &size, &next, &last);
+            rw_log_hold(log, atomic_load(&log->state.start), before, &size, &next, &last);
         rw_segment_unref(before);
         before = s;
         if (!s || (last && !with_last))

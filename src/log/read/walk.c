@@ -41,7 +41,7 @@ static void report(const struct rw_walk *w, enum rw_level level, const char *wha
 /* The epoch checkpoint is a second copy of the epoch. -1: it has none for this batch. */
 static int32_t epoch_in_checkpoint(const struct rw_walk *w)
 {
-    const struct rw_epochs *epochs = &w->log->epochs;
+    const struct rw_epochs *epochs = &w->log->state.epochs;
     const int64_t last = rw_batch_last_offset(&w->scan.batch);
     rw_log_lock(w->log);
     const int32_t epoch =
@@ -93,7 +93,7 @@ static int correct_old_epoch(struct rw_walk *w)
     struct rw_scan *scan = &w->scan;
     uint8_t header[RW_BATCH_CRC_FROM];
     const bool is_verified = !scan->entries.is_complete && scan->batch.leader_epoch != -1 &&
-                             scan->offset <= w->log->old_epochs_below;
+                             scan->offset <= w->log->state.old_epochs_below;
     const int32_t epoch = is_verified ? epoch_in_checkpoint(w) : -1;
     if (epoch < 0 || epoch == scan->batch.leader_epoch)
         return RW_OK;
@@ -127,18 +127,12 @@ static int write_entry(struct rw_walk *w)
     return rc == RW_E_FULL && w->mode == RW_WALK_RECOVER ? RW_OK : rc;
 }
 
-/* Its header may be wrong, so a replica must not win an election with it, and is copied again. That
- * is stored before the new entry hides the doubt. */
 static int report_adoption(struct rw_walk *w)
 {
     report(w, RW_WARN,
            "adopted a batch whose index entry is lost; nothing confirms its offset and epoch",
            w->scan.batch.base_offset);
-    if (atomic_exchange(&w->log->has_adopted, true) || !w->log->is_replica)
-        return RW_OK;
-    if (!w->log->is_metadata) /* a voter keeps that in its quorum state */
-        rw_log_set_short(w->log, true);
-    return rw_log_demand_copy(w->log);
+    return rw_log_note_unconfirmed(w->log);
 }
 
 static void note_corruption(struct rw_walk *w, int64_t from, int64_t below)

@@ -21,21 +21,22 @@ static int sync_parent(const struct rw_log *log, struct rw_dir_syncs *syncs, uin
 
 /* Recovery cannot tell a partition replica that never had a manifest from one that has lost it, and
  * would distrust its records. So this also holds if an earlier attempt has made the directory. */
-static bool needs_manifest(const struct rw_log *log)
+static bool needs_manifest(const struct rw_log *log, bool is_new)
 {
-    return log->is_new || (log->is_replica && log->resumes && rw_log_end(log) == 0);
+    return is_new || (log->is_replica && log->kind == RW_LOG_PARTITION && rw_log_end(log) == 0);
 }
 
-int rw_log_finish_creation(struct rw_log *log, const struct rw_log_hints *hints,
+int rw_log_finish_creation(struct rw_log *log, bool is_new, const struct rw_log_hints *hints,
                            uint64_t syncs_before)
 {
     int rc = rw_log_sync_manifest(log);
-    if (!rc && log->manifest_file.is_dirty && needs_manifest(log))
+    if (!rc && log->state.manifest_file.is_dirty && needs_manifest(log, is_new))
         rc = RW_E_FULL; /* a log without records waits for room, as it does for its other files */
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     if (!rc)
         rc = sync_parent(log, hints->parent_syncs, syncs_before);
-    log->is_new = false;
+    if (is_new)
+        rw_log_note_names_synced(log);
     return rc;
 }

@@ -25,5 +25,5 @@ RW_MUST int rw_log_open_hinted(const struct rw_env *env, const char *dir,
 /* The last step of opening any empty log, because an earlier open may have made the directory and
  * then failed or been killed. `syncs_before` is parent_syncs->started, read when the log's
  * directory already existed. */
-RW_MUST int rw_log_finish_creation(struct rw_log *log, const struct rw_log_hints *hints,
-                                   uint64_t syncs_before);
+RW_MUST int rw_log_finish_creation(struct rw_log *log, bool is_new,
+                                   const struct rw_log_hints *hints, uint64_t syncs_before);

@@ -31,8 +31,8 @@ static int adopt_range(struct build *b, struct rw_range range)
     int rc = RW_OK;
     b->has_adopted = true;
     for (size_t i = rw_log_segment_at(log, range.from);
-         !rc && i < log->segments_n && log->segments[i]->base < range.below; i++)
-        rc = rw_log_adopt(log, log->segments[i], false);
+         !rc && i < log->state.segments_n && log->state.segments[i]->base < range.below; i++)
+        rc = rw_log_adopt(log, log->state.segments[i], false);
     return rc;
 }
 
@@ -42,7 +42,7 @@ static int bridge(struct build *b, const struct rw_entry *next, bool has_batches
 {
     const struct rw_epochs *checkpoint = b->checkpoint;
     const bool has_before = b->known.from < b->known.below;
-    const struct rw_range range = {has_before ? b->known.below : b->log->segments[0]->base,
+    const struct rw_range range = {has_before ? b->known.below : b->log->state.segments[0]->base,
                                    next ? next->offset : rw_log_end(b->log)};
     if (range.from >= range.below || (has_before && next && next->epoch == b->epoch))
         return RW_OK;
@@ -99,35 +99,21 @@ static int build_cache(struct build *b)
 {
     bool has_batches = false;
     int rc = RW_OK;
-    for (size_t i = 0; i < b->log->segments_n && !rc; i++)
-        rc = add_segment(b, b->log->segments[i], &has_batches);
+    for (size_t i = 0; i < b->log->state.segments_n && !rc; i++)
+        rc = add_segment(b, b->log->state.segments[i], &has_batches);
     return rc ? rc : bridge(b, NULL, has_batches);
-}
-
-static bool are_equal(const struct rw_epochs *a, const struct rw_epochs *b)
-{
-    for (size_t i = 0; i < a->n && i < b->n; i++)
-        if (a->at[i].epoch != b->at[i].epoch || a->at[i].start != b->at[i].start)
-            return false;
-    return a->n == b->n;
 }
 
 int rw_log_load_epochs(struct rw_log *log)
 {
-    struct rw_epochs checkpoint = log->epochs;
-    struct build b = {.log = log, .checkpoint = &checkpoint, .adopts = !log->read_only};
+    struct build b = {.log = log, .checkpoint = &log->state.epochs, .adopts = !log->read_only};
     int rc = build_cache(&b);
     if (!rc && b.has_adopted) {
         rw_epochs_deinit(&b.found);
-        b = (struct build){.log = log, .checkpoint = &checkpoint};
+        b = (struct build){.log = log, .checkpoint = &log->state.epochs};
         rc = build_cache(&b);
     }
-    log->epochs = b.found;
-    rw_epochs_truncate_end(&log->epochs, rw_log_end(log));
-    rw_log_trim_epochs(log);
-    rw_epochs_truncate_end(&log->epochs, rw_log_end(log));
-    log->epochs.dirty = checkpoint.dirty || !are_equal(&log->epochs, &checkpoint);
-    rw_epochs_deinit(&checkpoint);
+    rw_log_take_epochs(log, b.found);
     /* No leader could check such a replica for divergence, nor could it check a follower. */
     return !rc && b.is_in_doubt && log->is_replica && !log->read_only ? rw_log_demand_copy(log)
                                                                       : rc;

@@ -14,7 +14,7 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
                            struct rw_log_evidence *e)
 {
     struct rw_log *log = l->log;
-    *e = (struct rw_log_evidence){.is_served = log->is_served,
+    *e = (struct rw_log_evidence){.is_served = rw_log_is_served(log),
                                   .is_replica = log->is_replica,
                                   .is_compacted = log->config.cleanup_compact,
                                   .is_untiered = args->is_untiered,
@@ -26,11 +26,11 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
                                   .has_own_files = l->has_own_files,
                                   .has_old_labels = l->has_old_labels,
                                   .has_lock_file = l->has_lock_file,
-                                  .manifest = &log->manifest};
+                                  .manifest = &log->state.manifest};
     int rc = args->clean || log->read_only ? RW_OK : rw_log_drop_cached_manifest(log);
     if (!rc)
         rc = rw_log_load_manifest(log, e);
-    e->was_synced_always = log->manifest.is_synced_always;
+    e->was_synced_always = log->state.manifest.is_synced_always;
     rw_log_note_policy(log);
     if (!rc && l->has_old_labels)
         rc = rw_log_convert_old_labels(log);
@@ -40,5 +40,7 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
         rc = rw_log_load_epoch_checkpoint(log, e);
     if (!rc)
         rc = rw_log_allow_for_kafka(log);
-    return rc || !log->is_served || e->manifest_state == RW_FILE_READABLE ? rc : examine_size(l, e);
+    return rc || !rw_log_is_served(log) || e->manifest_state == RW_FILE_READABLE
+               ? rc
+               : examine_size(l, e);
 }

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/format/checkpoint.h"
+#include "log/state/cut_file.h"
 
 static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
 {
@@ -43,15 +44,14 @@ static int see_name(void *arg, const char *name)
     l->has_sync_point |= strcmp(name, RW_OLD_SYNC_POINT_NAME) == 0;
     if (l->log->read_only)
         return RW_OK;
-    l->log->resume.has_file |= strcmp(name, RW_RESUME_NAME) == 0;
+    if (strcmp(name, RW_RESUME_NAME) == 0)
+        rw_resume_note_file(l->log);
     if (rw_name_ends(name, RW_SUFFIX_TMP))
         return unlink_name(l->log, name);
     if (!ours)
         return RW_OK;
-    if (strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_CUT) == 0) {
-        atomic_store(&l->log->cuts, RW_CUTS_KEPT);
-        l->log->has_older_cut = true;
-    }
+    if (strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_CUT) == 0)
+        rw_log_note_older_cut(l->log);
     if (strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_SPLICED) == 0 ||
         strcmp(suffix, RW_SUFFIX_BATCHINDEX RW_SUFFIX_SWAP) == 0) {
         l->has_index_swaps = true;

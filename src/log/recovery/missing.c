@@ -76,7 +76,7 @@ static int create_empty_file(struct rw_log *log, int64_t base)
 int rw_log_revive_segments(struct rw_log_listing *l, int64_t start)
 {
     struct rw_log *log = l->log;
-    const uint64_t changes = log->dir_changes;
+    const uint64_t changes = log->files.dir_changes;
     int rc = RW_OK;
     for (size_t i = 0; i < l->indexed_n && !rc; i++) {
         const int64_t base = l->indexed[i];
@@ -84,16 +84,16 @@ int rw_log_revive_segments(struct rw_log_listing *l, int64_t start)
         if (k < l->bases_n && l->bases[k] == base)
             continue;
         rc = k > 0 ? is_named_by(log, l->bases[k - 1], base)
-                   : base == log->manifest.first &&
+                   : base == log->state.manifest.first &&
                          (l->bases_n == 0 || (log->is_replica && l->bases[0] > start));
         if (rc == 1 && (rc = create_empty_file(log, base)) == RW_OK)
             rc = rw_log_listing_add(l, base);
         else if (rc == 0)
             rc = rw_segment_remove_file(log->env, log->dir, base, RW_SUFFIX_BATCHINDEX);
-        log->dir_changes++;
+        rw_log_note_name_change(log);
     }
     /* A new segment must not meet an old batch index of its name after a crash. */
-    return rc || changes == log->dir_changes
+    return rc || changes == log->files.dir_changes
                ? rc
                : log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
 }
@@ -109,9 +109,9 @@ static void report_missing(struct rw_log *log, struct rw_range range)
             rw_kv_str("dir", log->dir), rw_kv_int("from", range.from),
             rw_kv_int("below", range.below));
     /* The missing records may be its newest, so retention must not go by the others. */
-    const bool follows_records = range.from >= log->segments[0]->base;
+    const bool follows_records = range.from >= log->state.segments[0]->base;
     if (follows_records)
-        log->segments[rw_log_segment_at(log, range.from)]->times_trusted = true;
+        log->state.segments[rw_log_segment_at(log, range.from)]->times_trusted = true;
     if (log->is_replica || follows_records) /* its aborted transactions may have gone with it */
         rw_log_note_unread_producers(log, range.from);
 }
@@ -128,12 +128,12 @@ static int report_unconfirmed_gap(struct rw_log *log, struct rw_range gap)
 int rw_log_look_for_missing_segments(struct rw_log *log, bool must_confirm_gaps)
 {
     int rc = RW_OK;
-    struct rw_manifest *m = &log->manifest;
-    const int64_t start = atomic_load(&log->start), first = log->segments[0]->base;
+    const struct rw_manifest *m = &log->state.manifest;
+    const int64_t start = atomic_load(&log->state.start), first = log->state.segments[0]->base;
     if (!log->read_only && rw_max(m->first, start) < first)
         report_missing(log, (struct rw_range){rw_max(m->first, start), first});
-    for (size_t i = 0; i + 1 < log->segments_n && !rc; i++) {
-        const struct rw_segment *s = log->segments[i];
+    for (size_t i = 0; i + 1 < log->state.segments_n && !rc; i++) {
+        const struct rw_segment *s = log->state.segments[i];
         const struct rw_range rest = {s->found_end, s->next_base};
         if (rest.below <= rw_max(rest.from, start))
             continue;
@@ -141,11 +141,10 @@ int rw_log_look_for_missing_segments(struct rw_log *log, bool must_confirm_gaps)
             report_missing(log, rest);
         else if (must_confirm_gaps && !s->batches.is_closed)
             rc = report_unconfirmed_gap(log, rest);
-        log->manifest_file.is_dirty |= s->is_whole && rw_ranges_add(&m->gaps, rest);
+        if (s->is_whole)
+            (void)rw_log_note_gap(log, rest);
     }
-    if (!log->manifest_file.is_kept || log->read_only)
-        return rc;
-    log->manifest_file.is_dirty |= rw_ranges_remove(&m->gaps, (struct rw_range){0, first});
-    rw_log_note_number(log, &m->first, first);
+    if (rw_log_keeps_manifest(log) && !log->read_only)
+        rw_log_note_segments(log);
     return rc;
 }

@@ -37,6 +37,7 @@
 
 struct recovery {
     struct rw_log *log;
+    struct rw_log_opening *opening;
     struct rw_log_listing dir;
     struct rw_log_evidence evidence;
     struct rw_recovery_verdict verdict;
@@ -61,7 +62,7 @@ static int raise_mark(const struct recovery *r, struct rw_log_open_args *args)
 {
     struct rw_log *log = r->log;
     int rc = RW_OK;
-    if (args->clean && !log->manifest_file.is_kept && !log->read_only)
+    if (args->clean && !rw_log_keeps_manifest(log) && !log->read_only)
         return RW_OK;
     for (size_t i = r->dir.bases_n; i-- > 0 && !rc;) {
         struct rw_segment *s;
@@ -80,24 +81,23 @@ static int raise_mark(const struct recovery *r, struct rw_log_open_args *args)
 static int note_short_replica(struct rw_log *log, const struct rw_log_open_args *args)
 {
     const int64_t synced = rw_max(args->recovery_point, args->synced);
-    if (!log->is_replica || !args->resumes || log->read_only || log->manifest.was_short ||
-        rw_max(atomic_load(&log->end), args->start_offset) >= synced)
+    if (!log->is_replica || !args->resumes || log->read_only || log->state.manifest.was_short ||
+        rw_max(atomic_load(&log->state.end), args->start_offset) >= synced)
         return RW_OK;
-    log->missing_below = synced;
-    rw_log_set_short(log, true);
-    return log->segments_n > 0 ? rw_log_sync_manifest(log) : RW_OK;
+    rw_log_note_short(log, synced);
+    return log->state.segments_n > 0 ? rw_log_sync_manifest(log) : RW_OK;
 }
 
 /* ---- all segments ---- */
 
 /* Behind the torn end nothing counts. */
-static int remove_segment(struct rw_log *log, int64_t base)
+static int remove_segment(struct rw_log *log, int64_t base, bool may_cut)
 {
     struct rw_segment *s;
     int rc = rw_segment_open(log, base, &log->config, false, &s);
     if (rc)
         return rc;
-    rc = rw_log_keep_cut(log, rw_log_active(log)->found_end, s->file, 0, s->size);
+    rc = rw_log_keep_cut(log, rw_log_active(log)->found_end, s->file, 0, s->size, may_cut);
     rw_segment_unref(s);
     if (rc)
         return rc;
@@ -110,7 +110,7 @@ static int remove_segment(struct rw_log *log, int64_t base)
 /* A crash during the deletion of a segment may leave it without its batch index. */
 static bool must_have_entries(const struct recovery *r, const struct rw_segment *s)
 {
-    const struct rw_manifest *m = &r->log->manifest;
+    const struct rw_manifest *m = &r->log->state.manifest;
     if (r->evidence.manifest_state != RW_FILE_READABLE)
         return s->batches.file != NULL;
     return s->batches.is_closed ||
@@ -122,11 +122,12 @@ static int load_one(const struct recovery *r, const struct rw_log_open_args *arg
 {
     struct rw_segment *s;
     struct rw_log *log = r->log;
-    const struct rw_segment_task task = {
-        args, &r->point, i + 1 < r->dir.bases_n ? r->dir.bases[i + 1] : INT64_MAX, r->mark};
-    if (log->segments_n > 0)
+    const struct rw_segment_task task = {args, &r->point,
+                                         i + 1 < r->dir.bases_n ? r->dir.bases[i + 1] : INT64_MAX,
+                                         r->mark, &r->opening->last};
+    if (log->state.segments_n > 0)
         rw_segment_deactivate(rw_log_active(log));
-    int rc = rw_file_cache_sync_excess(log->files);
+    int rc = rw_file_cache_sync_excess(log->files.cache);
     if (!rc)
         rc = rw_log_reserve_segment(log);
     if (!rc)
@@ -163,8 +164,8 @@ static int cut_torn_end(struct rw_log *log)
     if (!rc)
         rc = s->file->ops->sync_full(s->file);
     /* A flush looks for unsynced segments from the end on. */
-    for (size_t i = 0; i + 1 < log->segments_n; i++)
-        if (log->segments[i]->synced < log->segments[i]->size)
+    for (size_t i = 0; i + 1 < log->state.segments_n; i++)
+        if (log->state.segments[i]->synced < log->state.segments[i]->size)
             return rc;
     s->synced = s->size;
     return rc ? rc : rw_batch_index_mark_synced(log, s, s->batches.n, s->batches.last);
@@ -176,21 +177,30 @@ static int load_segments(struct rw_log *log, const struct rw_log_open_args *args
     bool has_ended = false;
     int rc = RW_OK;
     for (size_t i = 0; i < r->dir.bases_n && !rc; i++)
-        rc = has_ended ? remove_segment(log, r->dir.bases[i]) : load_one(r, args, i, &has_ended);
+        rc = has_ended ? remove_segment(log, r->dir.bases[i], !args->no_cut)
+                       : load_one(r, args, i, &has_ended);
     if (rc)
         return rc;
-    atomic_store(&log->end, log->segments_n ? rw_log_active(log)->found_end : 0);
+    rw_log_set_end(log, log->state.segments_n ? rw_log_active(log)->found_end : 0);
     rc = note_short_replica(log, args);
-    if (rc || !log->segments_n || log->read_only)
+    if (rc || !log->state.segments_n || log->read_only)
         return rc;
-    if (args->clean && log->dir_synced == log->dir_changes)
+    if (args->clean && log->state.dir_synced == log->files.dir_changes)
         return rw_batch_index_cut(log, rw_log_active(log), rw_log_active(log)->size);
-    log->dir_synced = log->dir_changes;
+    rw_log_note_names_synced(log);
     return cut_torn_end(log);
 }
 
-static int start_empty(struct rw_log *log, int64_t offset)
+/* A new log's directory is synced once, when all its files are there. */
+static int sync_new_name(const struct recovery *r)
 {
+    struct rw_vfs *vfs = r->log->env->vfs;
+    return r->opening->is_new ? RW_OK : vfs->ops->sync_dir(vfs, r->log->dir);
+}
+
+static int start_empty(const struct recovery *r, int64_t offset)
+{
+    struct rw_log *log = r->log;
     struct rw_segment *s;
     if (log->read_only)
         return RW_E_NOT_FOUND;
@@ -200,9 +210,9 @@ static int start_empty(struct rw_log *log, int64_t offset)
     if (rc)
         return rc;
     rw_log_push_segment(log, s);
-    atomic_store(&log->end, offset);
+    rw_log_set_end(log, offset);
     /* Before a second segment can follow: without the first one, the log would start there. */
-    return log->is_new ? RW_OK : log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
+    return sync_new_name(r);
 }
 
 /* No byte of it is left. */
@@ -210,40 +220,36 @@ static bool is_bare(const struct rw_log *log)
 {
     const struct rw_segment *s = rw_log_active(log);
     uint64_t size = 1;
-    return log->segments_n == 1 && s->file->ops->size(s->file, &size) == RW_OK && size == 0;
+    return log->state.segments_n == 1 && s->file->ops->size(s->file, &size) == RW_OK && size == 0;
 }
 
 /* Nobody is to wait for records that went with all the others. */
 static int begin_at(struct rw_log *log, int64_t offset, struct rw_range lost)
 {
     const int rc = rw_log_reset(log, offset);
-    log->manifest_file.is_dirty |= rw_ranges_add(&log->manifest.damage, lost);
+    rw_log_note_damage_below_start(log, lost);
     return rc;
 }
 
 static int continue_at(struct rw_log *log, int64_t base)
 {
     rw_log_active(log)->keep_tail = true;
-    atomic_store(&log->end, base);
-    /* The producers are not loaded yet, so the roll must not write a snapshot of them. */
-    const int64_t snapshot_at = log->snapshot_at;
-    log->snapshot_at = base;
-    const int rc = rw_log_roll_at(log, base);
-    log->snapshot_at = snapshot_at;
-    return rc;
+    rw_log_set_end(log, base);
+    return rw_log_roll_before_replay(log, base);
 }
 
 /* The rest of the last segment is lost: goes on in a new one, at an offset that was never given. */
 static int go_on_behind_loss(struct rw_log *log, const struct rw_log_open_args *args)
 {
     struct rw_segment *active = rw_log_active(log);
-    const int64_t end = atomic_load(&log->end);
+    const int64_t end = atomic_load(&log->state.end);
     const int64_t base = rw_max(end, rw_max(args->recovery_point, args->synced));
     const struct rw_range lost = {rw_max(end, args->start_offset), base};
     if (end < base && is_bare(log))
         return begin_at(log, base, lost);
     /* In old data with gaps, a truncation may have left the end above the last batch. */
-    if (log->manifest_file.is_kept || log->contiguous || active->keep_tail || log->had_entries)
+    if (rw_log_keeps_manifest(log) || log->state.contiguous || active->keep_tail ||
+        log->files.entries == RW_ENTRIES_CURRENT)
         rw_log_note_damage(log, (struct rw_range){end, rw_max(base, active->base + 1)});
     return continue_at(log, rw_max(base, active->base + 1));
 }
@@ -251,14 +257,14 @@ static int go_on_behind_loss(struct rw_log *log, const struct rw_log_open_args *
 static bool has_lost_end(const struct rw_log *log, const struct rw_log_open_args *args)
 {
     const int64_t given = rw_max(args->synced, args->clean ? args->recovery_point : 0);
-    return !log->read_only &&
-           (rw_log_active(log)->keep_tail || (!log->is_replica && atomic_load(&log->end) < given));
+    return !log->read_only && (rw_log_active(log)->keep_tail ||
+                               (!log->is_replica && atomic_load(&log->state.end) < given));
 }
 
 /* Positions that follow from the segments and what the caller knows. */
 static int set_positions(struct rw_log *log, const struct rw_log_open_args *args)
 {
-    const int64_t found_end = atomic_load(&log->end);
+    const int64_t found_end = atomic_load(&log->state.end);
     const int64_t synced = rw_max(args->recovery_point, log->is_replica ? 0 : args->synced);
     if (found_end < synced && !log->read_only)
         rw_diag(log->env->diag, RW_ERROR, "log", "records are missing that were on the disk",
@@ -266,15 +272,13 @@ static int set_positions(struct rw_log *log, const struct rw_log_open_args *args
     const int rc = has_lost_end(log, args) ? go_on_behind_loss(log, args) : RW_OK;
     if (rc)
         return rc;
-    const int64_t end = atomic_load(&log->end), first = log->segments[0]->base;
+    const int64_t end = atomic_load(&log->state.end), first = log->state.segments[0]->base;
     int64_t start = args->start_offset > first ? args->start_offset : first;
     if (start > end && !log->read_only)
         return rw_log_reset(log, start);
-    atomic_store(&log->start, start > end ? end : start);
-    int64_t durable =
-        args->clean || log->read_only || args->recovery_point > end ? end : args->recovery_point;
-    atomic_store(&log->durable,
-                 durable > atomic_load(&log->start) ? durable : atomic_load(&log->start));
+    const bool is_all_synced = args->clean || log->read_only;
+    rw_log_set_start(log, rw_min(start, end),
+                     is_all_synced ? end : rw_min(args->recovery_point, end));
     return rc;
 }
 
@@ -285,7 +289,7 @@ static int add_empty_segment(struct recovery *r, int64_t base)
     if (rc)
         return rc;
     rw_segment_unref(s);
-    r->log->dir_changes++;
+    rw_log_note_name_change(r->log);
     return rw_log_listing_add(&r->dir, base);
 }
 
@@ -293,7 +297,7 @@ static int add_empty_segment(struct recovery *r, int64_t base)
  * followers would delete up to there. */
 static int replace_missing_first(struct recovery *r, int64_t start)
 {
-    const int64_t base = r->log->manifest.first; /* the log start may lie inside of a batch */
+    const int64_t base = r->log->state.manifest.first; /* the log start may lie inside of a batch */
     if (!r->log->is_replica || r->dir.bases_n == 0 || r->dir.bases[0] <= rw_max(base, start))
         return RW_OK;
     return add_empty_segment(r, base);
@@ -314,15 +318,11 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
     struct rw_log *log = r->log;
     const struct rw_recovery_verdict *v = &r->verdict;
     args->synced = v->synced;
-    log->is_standalone = v->is_standalone;
-    log->ignores_entries = v->are_entries_outdated && log->read_only;
-    log->had_entries = r->dir.indexed_n > 0 && !v->are_entries_outdated;
-    log->old_epochs_below = v->is_checkpoint_verified ? args->recovery_point : 0;
-    log->are_epochs_unsynced = !args->clean && !log->is_new;
-    if (v->is_checkpoint_refuted && !log->read_only)
-        rw_epochs_clear(&log->epochs);
-    rw_log_note_number(log, &log->manifest.first, v->first);
-    log->agreed = (int32_t)rw_min(log->manifest.agreed_epoch, INT32_MAX);
+    r->opening->is_standalone = v->is_standalone;
+    if (v->are_entries_outdated || r->dir.indexed_n > 0)
+        rw_log_note_entries(log,
+                            v->are_entries_outdated ? RW_ENTRIES_OUTDATED : RW_ENTRIES_CURRENT);
+    rw_log_apply_verdict(log, v, args->recovery_point, !args->clean && !r->opening->is_new);
     if (args->was_short && r->evidence.manifest_state != RW_FILE_READABLE)
         rw_log_set_short(log, true);
     /* Only a log without other replicas keeps its missing first segments as damage. */
@@ -346,11 +346,11 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
  * lowers replay_from only in a replica, where an empty segment has replaced it. */
 static int drop_incomplete_snapshots(struct rw_log *log)
 {
-    if (rw_log_knows_producers_at(log, log->segments[0]->base))
+    if (rw_log_knows_producers_at(log, log->state.segments[0]->base))
         return RW_OK;
     rw_diag(log->env->diag, RW_WARN, "log",
             "discarding producer snapshots that lack a deleted corrupt batch",
-            rw_kv_str("dir", log->dir), rw_kv_int("offset", log->manifest.replay_from));
+            rw_kv_str("dir", log->dir), rw_kv_int("offset", log->state.manifest.replay_from));
     return rw_log_drop_snapshots(log, 0, 0);
 }
 
@@ -359,46 +359,47 @@ static int tidy_listing(struct recovery *r, const struct rw_log_open_args *args)
 {
     int rc = r->verdict.are_entries_outdated ? rw_log_listing_drop_entries(&r->dir)
                                              : rw_log_revive_segments(&r->dir, args->start_offset);
-    if (!rc && r->log->manifest.indexed_from == INT64_MAX)
-        rw_log_note_number(r->log, &r->log->manifest.indexed_from, RW_NONE_INDEXED);
+    if (!rc)
+        rw_log_note_entries_current(r->log);
     return rc ? rc : replace_missing_first(r, args->start_offset);
 }
 
 static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
-    const bool cleaned = log->manifest.kafka_cleaned >= 0;
+    const bool cleaned = log->state.manifest.kafka_cleaned >= 0;
     int rc = raise_recovery_point(r, args);
     if (!rc && !log->read_only)
         rc = tidy_listing(r, args);
     if (!rc)
         rc = raise_mark(r, args);
-    log->opened_mark = args->synced;
-    r->mark =
-        rw_max(rw_max(args->recovery_point, args->synced), rw_ranges_end(&log->manifest.damage));
+    r->opening->mark = args->synced;
+    r->mark = rw_max(rw_max(args->recovery_point, args->synced),
+                     rw_ranges_end(&log->state.manifest.damage));
     if (!rc)
         rc = load_segments(log, args, r);
     /* A compaction may have run meanwhile. RW_E_NOT_FOUND makes rw_log_open() try again. */
     if (!rc && log->read_only && !rw_log_is_marked_contiguous(log))
-        rc = log->contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);
-    if (!rc && !log->segments_n)
-        rc = start_empty(log, args->start_offset > 0 ? args->start_offset : 0);
+        rc = log->state.contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);
+    if (!rc && !log->state.segments_n)
+        rc = start_empty(r, args->start_offset > 0 ? args->start_offset : 0);
     if (!rc && !log->read_only)
         rc = drop_incomplete_snapshots(log);
     if (!rc)
         rc = rw_log_look_for_missing_segments(log, r->verdict.must_confirm_gaps);
-    bool empty = !rc && log->segments_n == 1 && rw_log_active(log)->size == 0;
-    if (empty && !log->read_only && !log->contiguous && !log->config.cleanup_compact && !cleaned)
-        rc = rw_log_mark_contiguous(log);
-    return rc;
+    bool empty = !rc && log->state.segments_n == 1 && rw_log_active(log)->size == 0;
+    if (!empty || log->read_only || log->state.contiguous || log->config.cleanup_compact || cleaned)
+        return rc;
+    rc = rw_log_mark_contiguous(log);
+    return rc ? rc : sync_new_name(r);
 }
 
 /* The one before the first segment is all that is known of the producers below. If the replay meets
  * damage again, it says so again. */
 static int drop_outdated_snapshots(struct rw_log *log, int64_t known)
 {
-    known = rw_min(known, log->manifest.replay_from);
-    rw_log_note_number(log, &log->manifest.replay_from, INT64_MAX);
-    return rw_log_drop_snapshots(log, 0, rw_max(known, log->segments[0]->base) + 1);
+    known = rw_min(known, log->state.manifest.replay_from);
+    rw_log_forget_unread_producers(log);
+    return rw_log_drop_snapshots(log, 0, rw_max(known, log->state.segments[0]->base) + 1);
 }
 
 static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
@@ -410,36 +411,33 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_finish_truncate_batch(log);
     if (!rc)
         rc = set_positions(log, args);
-    log->last_end = atomic_load(&log->end);
+    const int64_t end = r->opening->last.end = rw_log_end(log);
     /* Damage has taken more than the unsynced end, or the point's producers may be wrong. */
-    if (!rc && r->point.offset > rw_min(log->last_end, log->manifest.replay_from)) {
+    if (!rc && r->point.offset > rw_min(end, log->state.manifest.replay_from)) {
         rw_buf_deinit(&r->point.file);
         rc = rw_resume_find(log, 0, &r->point);
     }
-    rw_log_forget_offsets(log, (struct rw_range){log->last_end, INT64_MAX});
-    if (log->manifest.dropped_below > log->last_end) /* it is stored with the next change */
-        log->manifest.dropped_below = log->contiguous ? 0 : log->last_end;
+    rw_log_forget_beyond_end(log);
     if (!rc)
         rc = rw_log_load_epochs(log);
     if (rc || log->read_only)
         return rc;
     rw_log_note_adopted(log);
-    log->bytes_at_open = log->bytes;
+    rw_log_end_cutting(log);
     if (r->dir.has_sync_point &&
         (rc = rw_file_remove_in(log->env, log->dir, RW_OLD_SYNC_POINT_NAME)))
         return rc;
     /* What snapshots say about offsets above the recovery point may come from before an earlier
      * crash or truncation, when other records had those offsets: read it from the log again. */
-    rc = drop_outdated_snapshots(log, args->clean ? log->last_end
-                                                  : rw_min(args->recovery_point, log->last_end));
+    rc = drop_outdated_snapshots(log, args->clean ? end : rw_min(args->recovery_point, end));
     return rc ? rc : rw_log_load_producers(log, &r->point);
 }
 
-int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
+int rw_log_load(struct rw_log *log, struct rw_log_opening *opening)
 {
-    struct recovery r = {.log = log};
+    const struct rw_log_open_args *args = opening->args;
+    struct recovery r = {.log = log, .opening = opening};
     struct rw_log_open_args raised = *args;
-    atomic_store(&log->start, args->start_offset); /* damage below it does not count */
     int rc = rw_log_listing_load(&r.dir, log);
     if (!rc)
         rc = rw_log_gather_evidence(&r.dir, args, &r.evidence);

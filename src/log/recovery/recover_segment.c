@@ -80,7 +80,7 @@ static int accept_batch(struct pass *p)
     }
     if (p->log->read_only)
         rw_reader_index_add(p->log, p->s, scan, p->s->max_timestamp, p->s->max_timestamp_offset);
-    rw_log_remember_last(p->log, scan->at, b->crc);
+    *p->task->last = (struct rw_last_batch){.at = scan->at, .crc = b->crc};
     return p->rewrites && rw_batch_last_offset(b) >= p->task->args->recovery_point
                ? rw_file_write_at(p->s->file, scan->at, p->walk.bytes, rw_batch_size(b))
                : RW_OK;
@@ -144,7 +144,7 @@ static int walk_after_crash(struct pass *p, const struct rw_resume_point *point)
 {
     p->is_trusted = false;
     p->notes_from = rw_resume_indexes(p->log, p->s, point);
-    p->log->dir_changes++; /* else an old index could come back in place of the new one */
+    rw_log_note_name_change(p->log); /* else an old index could come back in place of the new one */
     p->s->synced = 0;
     int rc = drop_cached_entries(p);
     /* With nothing to read in the last segment, the sync in recover.c is enough. */
@@ -175,7 +175,7 @@ static int rebuild_indexes(struct pass *p)
                 rw_kv_code("error", placed));
         placed = rw_segment_place_indexes(s, log->dir, false);
     }
-    log->dir_changes++;
+    rw_log_note_name_change(log);
     return rc ? rc : placed;
 }
 
@@ -221,9 +221,9 @@ static bool is_known_gap(const struct pass *p, struct rw_range gap)
     const struct rw_batch_index *x = &p->s->batches;
     if (x->is_closed && x->closing.at == p->walk.kept.at)
         return x->closing.offset >= gap.below;
-    const bool is_denied = x->is_complete || log->contiguous ||
-                           (log->manifest_file.is_kept && gap.below > log->manifest.first);
-    return !is_irregular(p) && (!is_denied || rw_ranges_contain(&log->manifest.gaps, gap));
+    const bool is_denied = x->is_complete || log->state.contiguous ||
+                           (rw_log_keeps_manifest(log) && gap.below > log->state.manifest.first);
+    return !is_irregular(p) && (!is_denied || rw_ranges_contain(&log->state.manifest.gaps, gap));
 }
 
 /* An old segment counts as adopted once all its entries are in the file. The closing entry says
@@ -246,8 +246,7 @@ static int cut_later_entries(struct pass *p)
 {
     struct rw_log *log = p->log;
     const struct rw_range gap = {p->s->found_end, p->s->next_base};
-    const bool is_new = p->s->is_whole && rw_ranges_add(&log->manifest.gaps, gap);
-    log->manifest_file.is_dirty |= is_new;
+    const bool is_new = p->s->is_whole && rw_log_note_gap(log, gap);
     const int rc = is_new ? rw_log_sync_directory(log) : RW_OK;
     return rc ? rc : rw_batch_index_cut(log, p->s, p->s->size);
 }
@@ -265,7 +264,8 @@ static int end_sealed(struct pass *p)
     /* Nothing is missing, so this is the rest of a write that failed. */
     if (!rc && s->keep_tail && s->is_whole && !p->is_trusted && !w->is_lost) {
         s->keep_tail = false;
-        rc = rw_log_keep_cut(p->log, s->found_end, s->file, s->size, p->file_size);
+        rc = rw_log_keep_cut(p->log, s->found_end, s->file, s->size, p->file_size,
+                             !p->task->args->no_cut);
         if (!rc)
             rc = s->file->ops->truncate(s->file, s->size);
     }
@@ -291,7 +291,8 @@ static int end_last(struct pass *p)
                 rw_kv_str("dir", p->log->dir), rw_kv_int("offset", end.offset));
     const int rc = s->keep_tail || end.at >= p->file_size
                        ? RW_OK
-                       : rw_log_keep_cut(p->log, end.offset, s->file, end.at, p->file_size);
+                       : rw_log_keep_cut(p->log, end.offset, s->file, end.at, p->file_size,
+                                         !p->task->args->no_cut);
     return rc ? rc : store_entries(p, false);
 }
 
@@ -348,7 +349,7 @@ static int load_trusted(struct pass *p)
         return rc;
     if (is_indexed && log->read_only && is_sealed(p) && !s->batches.file) {
         s->found_end = p->task->next_base;
-        s->is_whole = !log->contiguous;
+        s->is_whole = !log->state.contiguous;
         return 1;
     }
     if (!is_indexed && !log->read_only && !s->size)

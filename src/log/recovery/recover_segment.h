@@ -8,6 +8,7 @@ struct rw_segment_task {
     const struct rw_resume_point *point;
     int64_t next_base; /* INT64_MAX: it is the last segment */
     int64_t mark;
+    struct rw_last_batch *last; /* gets the position and CRC of each intact batch in turn */
 };
 
 /* Sets the segment's size and found_end. *ret_is_last: the log ends in it, and later segments must

@@ -3,8 +3,18 @@
 
 #include "log/compact/files.h"
 
-/* Loads (and where needed and allowed repairs) all segments. */
-RW_MUST int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args);
+/* What is needed only while a log is being opened. */
+struct rw_log_opening {
+    const struct rw_log_open_args *args;
+    bool is_new; /* this open has made the directory, and syncs it once at its end */
+    /* The results. */
+    bool is_standalone;
+    int64_t mark; /* what was known to be synced before the batches were read */
+    struct rw_last_batch last;
+};
+
+/* recover.c. Loads all segments, and repairs them where that is needed and allowed. */
+RW_MUST int rw_log_load(struct rw_log *log, struct rw_log_opening *opening);
 
 /* ---- epochs_load.c ---- */
 

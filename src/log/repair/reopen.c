@@ -11,21 +11,21 @@ static int open_in_place_of(struct rw_log **log, struct rw_log_open_args args)
 {
     struct rw_log *old = *log;
     args.is_replica = old->is_replica;
-    args.resumes = old->resumes;
+    args.resumes = old->kind == RW_LOG_PARTITION;
     args.was_short = rw_log_was_short(old);
     args.topic_id = old->topic_id;
     args.topic_name = old->topic_name;
     const int rc = rw_log_open(old->env, old->dir, &old->config, &args, log);
     if (rc)
         return rc;
-    rw_log_agree(*log, old->agreeing);
+    rw_log_agree(*log, old->state.agreeing);
     (void)rw_log_close(old, false); /* it has nothing more to write */
     return RW_OK;
 }
 
 bool rw_log_has_lost_segment(const struct rw_log *log)
 {
-    return rw_file_cache_is_stale(log->files);
+    return rw_file_cache_is_stale(log->files.cache);
 }
 
 /* Opening a log without its active segment would create new files, and the removed ones could no

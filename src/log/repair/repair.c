@@ -65,14 +65,14 @@ static int handle_damage(struct rewrite *w, struct position from, struct positio
 }
 
 /* A checksum is also right for a batch that was written damaged. */
-static int next_readable(struct rw_log *log, struct rw_scan *scan, const uint8_t **ret_bytes,
-                         bool *skipped)
+static int next_readable(struct rw_records *records, struct rw_scan *scan,
+                         const uint8_t **ret_bytes, bool *skipped)
 {
     struct rw_record record;
     int rc;
     while ((rc = rw_scan_next_intact(scan, ret_bytes, skipped)) == 1) {
-        rc = rw_records_open(&log->scratch, *ret_bytes, rw_batch_size(&scan->batch));
-        while (!rc && (rc = rw_records_next(&log->scratch, &record)) == 1)
+        rc = rw_records_open(records, *ret_bytes, rw_batch_size(&scan->batch));
+        while (!rc && (rc = rw_records_next(records, &record)) == 1)
             rc = RW_OK;
         if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
             return rc ? rc : 1;
@@ -85,12 +85,13 @@ static int walk_segment(struct rewrite *w, uint64_t size)
 {
     struct position intact = {0, w->segment->base};
     struct rw_scan scan;
+    struct rw_records records = {0};
     const uint8_t *bytes;
     bool skipped = false;
     int rc = RW_OK;
     rw_log_scan(w->log, w->segment, 0, size, w->end, NULL, SCAN_BYTES, &scan);
     scan.contiguous = w->contiguous;
-    while (!rc && (rc = next_readable(w->log, &scan, &bytes, &skipped)) == 1) {
+    while (!rc && (rc = next_readable(&records, &scan, &bytes, &skipped)) == 1) {
         const struct position batch = {scan.at, scan.batch.base_offset};
         rc = skipped ? handle_damage(w, intact, batch) : RW_OK;
         if (!rc && w->kept.file)
@@ -99,6 +100,7 @@ static int walk_segment(struct rewrite *w, uint64_t size)
         skipped = false;
     }
     rw_scan_deinit(&scan);
+    rw_records_deinit(&records);
     if (!rc &&
         (skipped || rw_log_lacks(w->log, w->segment, (struct rw_range){intact.offset, w->end})))
         rc = handle_damage(w, intact, (struct position){size, w->end});
@@ -150,11 +152,11 @@ static int visit_segments(struct rw_log *log, rw_log_damage_report *report, void
 {
     const bool contiguous = rw_log_is_contiguous(log);
     int rc = RW_OK;
-    for (size_t i = 0; i < log->segments_n && !rc; i++)
+    for (size_t i = 0; i < log->state.segments_n && !rc; i++)
         rc = repair_segment(&(struct rewrite){.log = log,
                                               .report = report,
                                               .arg = arg,
-                                              .segment = log->segments[i],
+                                              .segment = log->state.segments[i],
                                               .end = rw_log_segment_end(log, i),
                                               .contiguous = contiguous});
     return rc;

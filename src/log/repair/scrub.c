@@ -112,7 +112,7 @@ static int conclude(struct rw_log *log, struct rw_scrub *s, int rc)
     }
     rw_log_note_damage(log, (struct rw_range){s->offset, s->damage_below});
     /* A failure takes the log offline, or leaves the manifest to the next flush. */
-    if (log->is_served)
+    if (rw_log_is_served(log))
         (void)!rw_log_store_damage(log);
     return RW_E_CORRUPT;
 }
@@ -163,7 +163,7 @@ int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_
 int32_t rw_scrub_epoch_at(struct rw_log *log, int64_t offset)
 {
     rw_log_lock(log);
-    const int32_t epoch = rw_epochs_at(&log->epochs, offset);
+    const int32_t epoch = rw_epochs_at(&log->state.epochs, offset);
     rw_log_unlock(log);
     return epoch;
 }
@@ -172,9 +172,9 @@ static bool has_own_epoch(struct rw_log *log, const struct rw_batch *b)
 {
     const int64_t last = rw_batch_last_offset(b);
     rw_log_lock(log);
-    const bool has = !log->manifest.must_be_copied && log->epochs.n > 0 &&
-                     last >= log->epochs.at[0].start &&
-                     rw_epochs_at(&log->epochs, last) == b->leader_epoch;
+    const bool has = !log->state.manifest.must_be_copied && log->state.epochs.n > 0 &&
+                     last >= log->state.epochs.at[0].start &&
+                     rw_epochs_at(&log->state.epochs, last) == b->leader_epoch;
     rw_log_unlock(log);
     return has;
 }

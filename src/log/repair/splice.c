@@ -26,14 +26,15 @@ int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_spli
     if (!splice)
         return rc ? rc : RW_E_NOMEM;
     rw_segment_ref(s->segment);
-    *splice = (struct rw_splice){.segment = s->segment,
-                                 .from = s->at,
-                                 .to = s->at + s->damage_bytes,
-                                 .damage = {s->offset, s->damage_below},
-                                 .next = s->offset,
-                                 .is_tail = is_tail,
-                                 .allows_gaps = !log->contiguous || log->config.cleanup_compact,
-                                 .path = rw_strdup(path.s)};
+    *splice =
+        (struct rw_splice){.segment = s->segment,
+                           .from = s->at,
+                           .to = s->at + s->damage_bytes,
+                           .damage = {s->offset, s->damage_below},
+                           .next = s->offset,
+                           .is_tail = is_tail,
+                           .allows_gaps = !log->state.contiguous || log->config.cleanup_compact,
+                           .path = rw_strdup(path.s)};
     if (!splice->path) {
         rw_splice_free(splice);
         return RW_E_NOMEM;
@@ -188,7 +189,7 @@ static int cut_damaged_tail(struct rw_log *log, const struct rw_splice *splice)
 
 int rw_splice_install(struct rw_log *log, const struct rw_splice *splice)
 {
-    if (log->segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment)
+    if (log->state.segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment)
         return RW_E_AGAIN;
     int rc = splice->has_gaps ? rw_log_unmark_contiguous(log) : RW_OK;
     if (!rc) /* else a later tombstone would expire without taking the new batches' values along */

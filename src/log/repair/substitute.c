@@ -9,10 +9,10 @@
 static int32_t first_epoch(struct rw_log *log, struct rw_range *offsets)
 {
     rw_log_lock(log);
-    const int32_t epoch = rw_epochs_at(&log->epochs, offsets->from);
-    for (size_t i = 0; i < log->epochs.n; i++)
-        if (log->epochs.at[i].start > offsets->from)
-            offsets->below = rw_min(offsets->below, log->epochs.at[i].start);
+    const int32_t epoch = rw_epochs_at(&log->state.epochs, offsets->from);
+    for (size_t i = 0; i < log->state.epochs.n; i++)
+        if (log->state.epochs.at[i].start > offsets->from)
+            offsets->below = rw_min(offsets->below, log->state.epochs.at[i].start);
     rw_log_unlock(log);
     return epoch;
 }
@@ -28,7 +28,8 @@ static int add_batch(struct rw_log *log, struct rw_range *offsets,
     rw_builder_reset(&b, offsets->from);
     b.leader_epoch = first_epoch(log, offsets);
     if (aborted) {
-        const struct rw_producer *p = rw_producers_find(&log->producers, aborted->producer_id);
+        const struct rw_producer *p =
+            rw_producers_find(&log->write.producers, aborted->producer_id);
         rc = rw_control_build(&b, RW_CONTROL_ABORT, -1, aborted->producer_id,
                               (int16_t)(p ? p->epoch : 0), 0);
     }

@@ -57,8 +57,8 @@ static int write_entries(const struct rw_log *log, const struct rw_segment *s)
 int rw_log_write_again(struct rw_log *log)
 {
     int rc = RW_OK;
-    for (size_t i = 0; rc == RW_OK && i < log->segments_n; i++) {
-        const struct rw_segment *s = log->segments[i];
+    for (size_t i = 0; rc == RW_OK && i < log->state.segments_n; i++) {
+        const struct rw_segment *s = log->state.segments[i];
         if (s->synced < s->size)
             rc = write_entries(log, s);
         if (rc == RW_OK && (s->synced < s->size || s == rw_log_active(log)))

@@ -1,8 +1,7 @@
 /*
- * Retention: which segments go, and how they go. To decide is the writer's and touches no file: the
- * start moves, and the segments leave the list. Their files are renamed to .deleted and unlinked
- * later, where it may wait for the disk (rw_log_unlink_deleted); a reader that holds a segment
- * keeps its open files. Deletion is always from the oldest on, so that offsets stay contiguous.
+ * Retention: which segments go. To decide is the writer's and touches no file: the start moves, and
+ * the segments leave the list (state/deleted.c). Deletion is always from the oldest on, so that
+ * offsets stay contiguous.
  *
  * Order: what lies below the log start, then size, then time (Kafka's deleteOldSegments).
  *
@@ -11,12 +10,8 @@
  */
 #include "log/compact/files.h"
 
-#include <string.h>
-
 #include "base/assert.h"
-#include "base/mem.h"
 #include "base/order.h"
-#include "log/format/checkpoint.h"
 #include "log/retention/oldest.h"
 #include "log/write/producers_tiered.h"
 #include "log/retention/tiered.h"
@@ -25,7 +20,7 @@
 /* The log always keeps one: the active segment goes only after a new one was started. */
 static int keep_one_behind(struct rw_log *log, size_t n)
 {
-    return n == log->segments_n ? rw_log_roll_at(log, atomic_load(&log->end)) : RW_OK;
+    return n == log->state.segments_n ? rw_log_roll_at(log, atomic_load(&log->state.end)) : RW_OK;
 }
 
 static int remove_first(struct rw_log *log, size_t n, bool is_for_all)
@@ -38,8 +33,8 @@ static int remove_first(struct rw_log *log, size_t n, bool is_for_all)
     if (rc)
         return rc;
     if (is_for_all)
-        rw_log_note_number(log, &log->manifest.deleted_below, log->segments[0]->base);
-    return rw_log_drop_snapshots(log, log->segments[0]->base, INT64_MAX);
+        rw_log_note_deleted(log);
+    return rw_log_drop_snapshots(log, log->state.segments[0]->base, INT64_MAX);
 }
 
 static int delete_first(struct rw_log *log, size_t n)
@@ -49,17 +44,12 @@ static int delete_first(struct rw_log *log, size_t n)
 
 int64_t rw_log_deleted_below(const struct rw_log *log)
 {
-    return log->manifest.deleted_below;
+    return log->state.manifest.deleted_below;
 }
 
 int rw_log_store_deleted_below(struct rw_log *log, int64_t offset)
 {
-    rw_log_lock(log);
-    if (offset > log->manifest.deleted_below) {
-        log->manifest.deleted_below = offset;
-        log->manifest_file.is_dirty = true;
-    }
-    rw_log_unlock(log);
+    rw_log_raise_deleted(log, offset);
     return offset > 0 ? rw_log_store_damage(log) : RW_OK; /* an earlier attempt may have failed */
 }
 
@@ -67,28 +57,30 @@ int rw_log_store_deleted_below(struct rw_log *log, int64_t offset)
 static size_t below_start(const struct rw_log *log)
 {
     size_t n = 0;
-    while (!log->compacting && n + 1 < log->segments_n &&
-           log->segments[n + 1]->base <= atomic_load(&log->start))
+    while (!log->compact.pass && n + 1 < log->state.segments_n &&
+           log->state.segments[n + 1]->base <= atomic_load(&log->state.start))
         n++;
     return n;
 }
 
 static bool may_delete(const struct rw_log *log, size_t i, int64_t below)
 {
-    bool last = i + 1 == log->segments_n;
-    int64_t upper = last ? atomic_load(&log->end) : log->segments[i + 1]->base;
-    return !log->compacting && upper <= below &&
-           !(last && (log->segments[i]->size == 0 || log->is_appending));
+    bool last = i + 1 == log->state.segments_n;
+    int64_t upper = last ? atomic_load(&log->state.end) : log->state.segments[i + 1]->base;
+    return !log->compact.pass && upper <= below &&
+           !(last && (log->state.segments[i]->size == 0 || log->write.is_appending));
 }
 
 static size_t above_size(const struct rw_log *log, int64_t below)
 {
-    if (log->config.retention_bytes < 0 || log->bytes <= (uint64_t)log->config.retention_bytes)
+    if (log->config.retention_bytes < 0 ||
+        log->state.bytes <= (uint64_t)log->config.retention_bytes)
         return 0;
-    uint64_t excess = log->bytes - (uint64_t)log->config.retention_bytes;
+    uint64_t excess = log->state.bytes - (uint64_t)log->config.retention_bytes;
     size_t n = 0;
-    while (n < log->segments_n && may_delete(log, n, below) && log->segments[n]->size <= excess) {
-        excess -= log->segments[n]->size;
+    while (n < log->state.segments_n && may_delete(log, n, below) &&
+           log->state.segments[n]->size <= excess) {
+        excess -= log->state.segments[n]->size;
         n++;
     }
     return n;
@@ -98,7 +90,7 @@ static size_t above_size(const struct rw_log *log, int64_t below)
  * has time until rw_log_retain() is called for the age. */
 bool rw_log_is_too_large(const struct rw_log *log, int64_t below)
 {
-    return log->config.cleanup_delete && log->segments_n > 1 && above_size(log, below) > 0;
+    return log->config.cleanup_delete && log->state.segments_n > 1 && above_size(log, below) > 0;
 }
 
 static int64_t expired_before_ms(const struct rw_log *log, int64_t now_ms)
@@ -119,8 +111,8 @@ static int64_t newest_of(struct rw_log *log, const struct rw_segment *s)
 static size_t too_old(struct rw_log *log, int64_t before_ms, int64_t below)
 {
     size_t n = 0;
-    while (n < log->segments_n && may_delete(log, n, below) &&
-           newest_of(log, log->segments[n]) < before_ms)
+    while (n < log->state.segments_n && may_delete(log, n, below) &&
+           newest_of(log, log->state.segments[n]) < before_ms)
         n++;
     return n;
 }
@@ -131,7 +123,7 @@ static struct rw_segment *hold_uncertain(struct rw_log *log, int64_t before_ms, 
 {
     for (size_t i = 0;; i++) {
         rw_log_lock(log);
-        struct rw_segment *s = i < log->segments_n ? log->segments[i] : NULL;
+        struct rw_segment *s = i < log->state.segments_n ? log->state.segments[i] : NULL;
         const bool is_uncertain = s && s->times_trusted;
         if (s) {
             rw_segment_ref(s);
@@ -214,9 +206,9 @@ static int64_t modified_ms(const struct rw_log *log, const struct rw_segment *s)
 bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,
                         struct rw_old_segment *ret_segment)
 {
-    if (i >= log->segments_n || !may_delete(log, i, below))
+    if (i >= log->state.segments_n || !may_delete(log, i, below))
         return false;
-    const struct rw_segment *s = log->segments[i];
+    const struct rw_segment *s = log->state.segments[i];
     const int64_t end = rw_log_segment_end(log, i);
     if (log->is_replica && rw_log_has_damage_in(log, (struct rw_range){s->base, end}))
         return false; /* see_times() cannot tell its age */
@@ -229,20 +221,20 @@ int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below, b
 {
     RW_ASSERT(!log->read_only);
     size_t n = 0;
-    while (n < log->segments_n && may_delete(log, n, below) &&
-           (newest_of(log, log->segments[n]) < before_ms ||
-            modified_ms(log, log->segments[n]) < before_ms))
+    while (n < log->state.segments_n && may_delete(log, n, below) &&
+           (newest_of(log, log->state.segments[n]) < before_ms ||
+            modified_ms(log, log->state.segments[n]) < before_ms))
         n++;
     return rw_log_state(log) ? RW_E_OFFLINE : remove_first(log, n, is_for_all);
 }
 
 int rw_log_retain(struct rw_log *log, int64_t now_ms, int64_t below, int *ret_deleted)
 {
-    if (atomic_load(&log->state))
+    if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
     if (log->read_only)
         return RW_E_PERM;
-    rw_producers_expire(&log->producers, now_ms, log->config.producer_expiry_ms);
+    rw_log_expire_producers(log, now_ms);
     size_t total = 0, n = below_start(log);
     int rc = delete_first(log, n);
     total += n;
@@ -285,13 +277,13 @@ static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int64_t stam
     if (rc || n == 0)
         return rc;
     *deleted += (int)n;
-    rw_log_raise_offloaded(log, (struct rw_offloaded){log->segments[0]->base, stamp});
+    rw_log_raise_offloaded(log, (struct rw_offloaded){log->state.segments[0]->base, stamp});
     return rw_log_drop_snapshots(log, rw_log_first_named(log)->base, INT64_MAX);
 }
 
 struct rw_offloaded rw_log_offloaded(const struct rw_log *log)
 {
-    return log->manifest.offloaded;
+    return log->state.manifest.offloaded;
 }
 
 int rw_log_store_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
@@ -302,37 +294,33 @@ int rw_log_store_offloaded(struct rw_log *log, struct rw_offloaded offloaded)
 
 int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop, int *deleted)
 {
-    if (atomic_load(&log->state))
+    if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
-    uint64_t rest = log->bytes;
+    uint64_t rest = log->state.bytes;
     size_t n = 0;
     bool is_due = false;
-    for (; n < log->segments_n; n++) {
-        rest -= log->segments[n]->size;
-        is_due = is_to_drop(log, log->segments[n], rest, now_ms, drop);
+    for (; n < log->state.segments_n; n++) {
+        rest -= log->state.segments[n]->size;
+        is_due = is_to_drop(log, log->state.segments[n], rest, now_ms, drop);
         if (!is_due || !may_delete(log, n, drop->below))
             break;
     }
-    const bool rolls = drop->rolls && is_due && n + 1 == log->segments_n;
+    const bool rolls = drop->rolls && is_due && n + 1 == log->state.segments_n;
     const int rc = drop_first(log, n, now_ms, drop->stamp, deleted);
     return !rc && rolls ? rw_log_roll(log) : rc;
 }
 
 int rw_log_trim(struct rw_log *log, int64_t offset)
 {
-    if (atomic_load(&log->state))
+    if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
     if (log->read_only)
         return RW_E_PERM;
-    if (offset > atomic_load(&log->end))
+    if (offset > atomic_load(&log->state.end))
         return RW_E_RANGE;
-    if (offset <= atomic_load(&log->start))
+    if (offset <= atomic_load(&log->state.start))
         return RW_OK;
-    rw_log_lock(log);
-    atomic_store(&log->start, offset);
-    rw_log_trim_epochs(log);
-    rw_log_unlock(log);
-    rw_log_forget_damage(log, (struct rw_range){0, offset});
+    rw_log_advance_start(log, offset);
     return delete_first(log, below_start(log));
 }
 
@@ -350,8 +338,8 @@ static bool is_worth_a_roll(const struct rw_log *log, uint64_t segment_bytes)
 int rw_log_free_trimmed(struct rw_log *log, int *deleted)
 {
     const struct rw_segment *active = rw_log_active(log);
-    const int64_t start = atomic_load(&log->start);
-    const int64_t trimmed = start - active->base, kept = atomic_load(&log->end) - start;
+    const int64_t start = atomic_load(&log->state.start);
+    const int64_t trimmed = start - active->base, kept = atomic_load(&log->state.end) - start;
     if (trimmed <= 0 || trimmed < kept || !is_worth_a_roll(log, active->size))
         return RW_OK;
     const int rc = rw_log_roll(log);
@@ -364,7 +352,5 @@ int rw_log_free_trimmed(struct rw_log *log, int *deleted)
 
 void rw_log_undo_trim(struct rw_log *log, int64_t start)
 {
-    rw_log_lock(log);
-    atomic_store(&log->start, rw_max(start, log->segments[0]->base));
-    rw_log_unlock(log);
+    rw_log_restore_start(log, start);
 }

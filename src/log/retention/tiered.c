@@ -21,16 +21,16 @@ void rw_log_backlog(struct rw_log *log, int64_t from, int64_t below, struct rw_l
 {
     struct rw_log_backlog b = {.due_below = from, .first_end = INT64_MAX};
     const size_t first = rw_log_segment_at(log, from);
-    const struct rw_segment *s = log->segments[first];
+    const struct rw_segment *s = log->state.segments[first];
     const int64_t end = rw_log_segment_end(log, first);
     uint64_t behind = 0;
-    for (size_t i = first + 1; i < log->segments_n; i++)
-        behind += log->segments[i]->size;
+    for (size_t i = first + 1; i < log->state.segments_n; i++)
+        behind += log->state.segments[i]->size;
     const double share = from <= s->base ? 1 : (double)(end - from) / (double)(end - s->base);
     b.bytes = behind + (from < end ? (uint64_t)rw_max((int64_t)((double)s->size * share), 1) : 0);
-    for (size_t i = first; i + 1 < log->segments_n; i++) {
-        const int64_t at_ms = due_ms(log, log->segments[i], behind, lag);
-        const struct rw_segment *next = log->segments[i + 1];
+    for (size_t i = first; i + 1 < log->state.segments_n; i++) {
+        const int64_t at_ms = due_ms(log, log->state.segments[i], behind, lag);
+        const struct rw_segment *next = log->state.segments[i + 1];
         if (i == first) {
             b.first_end = next->base;
             b.first_due_ms = at_ms;
@@ -48,8 +48,9 @@ void rw_log_sync_first_snapshot(struct rw_log *log)
     struct rw_file *file = NULL;
     struct rw_path path;
     rw_log_lock(log);
-    const int64_t base = log->segments[0]->base;
-    const bool has_dropped = log->deleted_n > 0 && !log->deleted[log->deleted_n - 1]->renamed;
+    const int64_t base = log->state.segments[0]->base;
+    const bool has_dropped =
+        log->state.deleted_n > 0 && !log->state.deleted[log->state.deleted_n - 1]->renamed;
     rw_log_unlock(log);
     if (!has_dropped || rw_path_of(&path, log->dir, base, RW_SUFFIX_SNAPSHOT, NULL) ||
         rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE, &file))

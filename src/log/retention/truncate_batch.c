@@ -91,17 +91,15 @@ static int forget(struct rw_log *log, const char *path)
  * were appended now would come in their place. */
 static int replace(struct rw_log *log, const char *path, struct rw_builder *kept)
 {
-    int64_t start = atomic_load(&log->start);
+    int64_t start = atomic_load(&log->state.start);
     int rc = rw_log_truncate(log, kept->base_offset);
     if (!rc)
         rc = put_back(log, kept->finished->p, kept->finished->n);
     /* It may lie inside of the batch. */
-    rw_log_lock(log);
-    if (!rc && start > atomic_load(&log->start))
-        atomic_store(&log->start, start);
-    rw_log_unlock(log);
-    if (!rc)
+    if (!rc) {
+        rw_log_restore_start(log, start);
         rc = forget(log, path);
+    }
     return rc ? rw_log_fail(log, rc, "truncating inside of a batch", kept->base_offset) : RW_OK;
 }
 
@@ -110,7 +108,7 @@ int rw_log_truncate_records(struct rw_log *log, int64_t offset)
     struct rw_builder b;
     struct rw_slice kept;
     struct rw_path path;
-    if (atomic_load(&log->state))
+    if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
     if (log->read_only)
         return RW_E_PERM;
@@ -152,8 +150,8 @@ int rw_log_finish_truncate_batch(struct rw_log *log)
     if (!rc)
         rw_diag(log->env->diag, RW_WARN, "log", "finishing a truncation that was interrupted",
                 rw_kv_str("dir", log->dir), rw_kv_bool("whole", whole),
-                rw_kv_int("end", atomic_load(&log->end)));
-    if (whole && batch.base_offset == atomic_load(&log->end))
+                rw_kv_int("end", atomic_load(&log->state.end)));
+    if (whole && batch.base_offset == atomic_load(&log->state.end))
         rc = put_back(log, p, got);
     rw_free(p);
     return rc ? rc : forget(log, path.s);

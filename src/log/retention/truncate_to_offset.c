@@ -8,7 +8,6 @@
  */
 #include "log/compact/files.h"
 
-#include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/read/tail.h"
 
@@ -38,7 +37,7 @@ static int copy_entries(struct rw_log *log, struct rw_segment *from, struct rw_s
 
 static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_resume_point *point)
 {
-    struct rw_segment *old = log->segments[i], *fresh;
+    struct rw_segment *old = log->state.segments[i], *fresh;
     int rc = rw_segment_open(log, old->base, &log->config, false, &fresh);
     if (rc)
         return rc;
@@ -61,10 +60,10 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_
         rw_segment_unref(fresh);
         return rw_log_fail(log, rc, "reading a segment that was cut", old->base);
     }
+    rw_segment_ref(old); /* its files are closed without the mutex */
     rw_log_lock(log);
-    log->bytes = log->bytes - old->size + size;
-    log->segments[i] = fresh;
-    log->dir_changes++;
+    rw_log_replace_segments(log, i, 1, fresh);
+    rw_log_note_name_change(log);
     rw_log_unlock(log);
     rw_segment_unref(old);
     return RW_OK;
@@ -76,24 +75,7 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_
 static int reload_after_truncation(struct rw_log *log, int64_t offset,
                                    const struct rw_resume_point *point)
 {
-    rw_log_lock(log);
-    atomic_store(&log->end, offset);
-    if (atomic_load(&log->start) > offset)
-        atomic_store(&log->start, offset);
-    if (atomic_load(&log->durable) > offset)
-        atomic_store(&log->durable, offset);
-    rw_log_truncate_epochs(log, offset);
-    log->skipped_below = rw_min(log->skipped_below, offset);
-    log->patched.below = rw_min(log->patched.below, offset);
-    log->undecided.below =
-        log->manifest.replay_from < offset ? rw_min(log->undecided.below, offset) : 0;
-    rw_log_unlock(log);
-    rw_log_note_adopted(log);
-    rw_log_note_number(log, &log->manifest.dropped_below,
-                       rw_min(log->manifest.dropped_below, offset));
-    rw_log_forget_offsets(log, (struct rw_range){offset, INT64_MAX});
-    if (log->manifest.replay_from >= offset)
-        rw_log_note_number(log, &log->manifest.replay_from, INT64_MAX);
+    rw_log_cut_offsets(log, offset);
     int rc = rw_log_drop_snapshots(log, 0, offset + 1);
     if (!rc)
         rc = rw_log_load_producers(log, point);
@@ -113,7 +95,7 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
 static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
     struct rw_segment *fresh;
-    const size_t before = log->segments_n;
+    const size_t before = log->state.segments_n;
     int rc = rw_log_reserve_segment(log);
     if (!rc) /* the new segment may want the name of one of them */
         rc = rw_log_rename_deleted(log);
@@ -121,33 +103,20 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
         rc = rw_segment_create_spare(log, offset, &log->config, 0, &fresh);
     if (rc)
         return rc;
-    rw_log_note_number(log, &log->manifest.first, INT64_MAX);
+    rw_log_note_first(log, INT64_MAX);
     rc = rw_log_delete_behind(log, 0);
-    if (log->segments_n > 0) {
-        rw_log_note_number(log, &log->manifest.first, log->segments[0]->base);
+    if (log->state.segments_n > 0) {
+        rw_log_note_first(log, log->state.segments[0]->base);
         rw_segment_discard_spare(fresh, log->dir);
-        return log->segments_n < before ? rw_log_fail(log, rc, "deleting all segments", offset)
-                                        : rc;
+        return log->state.segments_n < before
+                   ? rw_log_fail(log, rc, "deleting all segments", offset)
+                   : rc;
     }
     if (!rc)
         rc = rw_segment_use_spare(fresh, log->dir, &log->config);
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
-    rw_log_lock(log);
-    rw_log_push_segment(log, fresh); /* also a log that has failed has a segment */
-    log->dir_changes++;
-    atomic_store(&log->start, offset);
-    atomic_store(&log->end, offset);
-    atomic_store(&log->durable, offset);
-    rw_epochs_clear(&log->epochs);
-    log->manifest.first = offset;
-    log->manifest.deleted_below = 0;
-    log->manifest.offloaded = (struct rw_offloaded){0};
-    log->manifest.replay_from = INT64_MAX;
-    log->manifest.gaps.n = log->manifest.damage.n = 0;
-    log->manifest.must_be_copied = false;
-    log->manifest_file.is_dirty = true;
-    rw_log_unlock(log);
+    rw_log_restart_with(log, fresh); /* also a log that has failed has a segment */
     return rc ? rw_log_fail(log, rc, "starting a new first segment", offset)
               : reload_after_truncation(log, offset, point);
 }
@@ -157,7 +126,7 @@ enum predecessor { BATCH_OR_BASE, GAP, DAMAGE };
 
 static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t offset)
 {
-    struct rw_segment *s = log->segments[i];
+    struct rw_segment *s = log->state.segments[i];
     struct rw_locate last;
     if (offset == s->base)
         return BATCH_OR_BASE;
@@ -173,7 +142,7 @@ static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t off
  * segment is cut directly after the batch before it, so that no stray bytes remain. */
 static int find_cut(struct rw_log *log, size_t i, int64_t offset, struct rw_entry *ret_first)
 {
-    struct rw_segment *s = log->segments[i];
+    struct rw_segment *s = log->state.segments[i];
     struct rw_entry_cursor c;
     struct rw_locate found;
     rw_entry_cursor_init(&c, log, s);
@@ -206,10 +175,10 @@ static int cut_entries(struct rw_log *log, struct rw_segment *s, uint64_t at)
 
 static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
-    if (offset < log->segments[0]->base)
+    if (offset < log->state.segments[0]->base)
         return restart_at(log, offset, point);
     size_t i = rw_log_segment_at(log, offset);
-    struct rw_segment *s = log->segments[i];
+    struct rw_segment *s = log->state.segments[i];
     struct rw_entry first;
     int rc = rw_log_adopt(log, s, true);
     if (!rc)
@@ -222,7 +191,7 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
         rc = rw_segment_activate(s);
     if (rc)
         return rc;
-    const size_t before = log->segments_n;
+    const size_t before = log->state.segments_n;
     if (i + 1 < before)
         rc = rw_log_delete_behind(log, i + 1);
     /* The names must be gone before the cut: else a crash could bring a later segment back behind
@@ -230,7 +199,7 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     if (rc)
-        return log->segments_n < before ? rw_log_fail(log, rc, "truncating", offset) : rc;
+        return log->state.segments_n < before ? rw_log_fail(log, rc, "truncating", offset) : rc;
     rc = cut_entries(log, s, first.at);
     /* An unreadable tail stays as long as it may hold records below the offset. */
     if (!rc && (first.at < s->size || (s->keep_tail && predecessor != DAMAGE)))
@@ -247,13 +216,13 @@ static int with_token(struct rw_log *log, int64_t offset,
                       int (*act)(struct rw_log *, int64_t, const struct rw_resume_point *))
 {
     struct rw_resume_point point = {0};
-    if (atomic_load(&log->state))
+    if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
     if (log->read_only)
         return RW_E_PERM;
     if (offset < 0)
         return RW_E_INVAL;
-    if (log->compacting)
+    if (log->compact.pass)
         return RW_E_AGAIN;
     rw_tail_drop(log);
     rw_log_lock(log);
@@ -285,7 +254,7 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
  * Until then it can append behind a gap, but a batch behind missing ones would be unreadable. */
 static int begin_segment_at_end(struct rw_log *log, int64_t end)
 {
-    const enum predecessor predecessor = predecessor_of(log, log->segments_n - 1, end);
+    const enum predecessor predecessor = predecessor_of(log, log->state.segments_n - 1, end);
     if (predecessor == BATCH_OR_BASE)
         return RW_OK;
     int rc = rw_log_roll_with_reserve(log, end);
@@ -301,7 +270,7 @@ static int begin_segment_at_end(struct rw_log *log, int64_t end)
 int rw_log_truncate(struct rw_log *log, int64_t offset)
 {
     /* At or above the end only the epoch cache can hold something to remove. */
-    if (offset >= atomic_load(&log->end))
+    if (offset >= atomic_load(&log->state.end))
         return with_token(log, offset, cut_epochs);
     const int rc = with_token(log, offset, cut);
     return rc ? rc : begin_segment_at_end(log, offset);

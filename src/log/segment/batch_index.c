@@ -51,7 +51,7 @@ int rw_batch_index_load(struct rw_log *log, struct rw_segment *s)
     uint8_t bytes[RW_ENTRY_BYTES];
     uint64_t size = 0;
     size_t got = 0;
-    if (log->ignores_entries || x->is_retired)
+    if ((log->read_only && log->files.entries == RW_ENTRIES_OUTDATED) || x->is_retired)
         return RW_OK;
     int rc = x->file ? RW_OK : open_file(log, s);
     if (rc || !x->file || (rc = x->file->ops->size(x->file, &size)) != RW_OK)
@@ -121,7 +121,7 @@ static int write_slots(struct rw_log *log, struct rw_segment *s, uint32_t slot, 
         rw_log_lock(log);
         const bool is_sealed = s->sealed;
         s->batches.file = file;
-        log->dir_changes++;
+        rw_log_note_name_change(log);
         rw_log_unlock(log);
         if (is_sealed)
             rw_cached_file_deactivate(file);

@@ -24,7 +24,7 @@ int rw_log_disown_indexes(struct rw_log *log, const struct rw_segment *s)
     rw_diag(log->env->diag, RW_WARN, "log", "an index could not be written to its end",
             rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base), rw_kv_code("removed", rc));
     rw_log_lock(log);
-    log->dir_changes++;
+    rw_log_note_name_change(log);
     rw_log_unlock(log);
     return rc;
 }

@@ -22,7 +22,7 @@ static int segment_new(const struct rw_log *log, int64_t base, const struct rw_l
     if (!s)
         return RW_E_NOMEM;
     s->env = env;
-    s->files = log->files;
+    s->files = log->files.cache;
     atomic_init(&s->refs, 1);
     s->base = base;
     s->batches.last = rw_entry_origin(base);

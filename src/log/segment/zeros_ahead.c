@@ -25,7 +25,7 @@ static const uint8_t zeros_page[16 << 10];
 bool rw_zeros_ahead_is_due(const struct rw_log *log, const struct rw_segment *s, size_t n)
 {
     return log->config.zeros_ahead_bytes > 0 && s->size + n > s->file_end && n <= SMALL_SYNC &&
-           atomic_load_explicit(&log->small_syncs, memory_order_relaxed) >= SMALL_SYNCS;
+           atomic_load_explicit(&log->files.small_syncs, memory_order_relaxed) >= SMALL_SYNCS;
 }
 
 size_t rw_zeros_ahead_bytes(const struct rw_log *log, const struct rw_segment *s, size_t n)
@@ -64,9 +64,9 @@ int rw_zeros_ahead_write(struct rw_segment *s, struct rw_iov *iov, size_t n_iov,
 
 void rw_zeros_ahead_note_sync(struct rw_log *log, uint64_t bytes)
 {
-    unsigned before = atomic_load_explicit(&log->small_syncs, memory_order_relaxed);
+    unsigned before = atomic_load_explicit(&log->files.small_syncs, memory_order_relaxed);
     if (bytes > SMALL_SYNC || before < SMALL_SYNCS)
-        atomic_store_explicit(&log->small_syncs, bytes > SMALL_SYNC ? 0 : before + 1,
+        atomic_store_explicit(&log->files.small_syncs, bytes > SMALL_SYNC ? 0 : before + 1,
                               memory_order_relaxed);
 }
 

@@ -18,27 +18,30 @@ int rw_log_mark_contiguous(struct rw_log *log)
     int rc = rw_path_join(&path, log->dir, RW_CONTIGUOUS_NAME, NULL);
     if (!rc)
         rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
-    if (!rc && !log->is_new)
-        rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     rw_file_close(f);
-    log->contiguous = !rc;
+    log->state.contiguous = !rc;
     return rc;
 }
 
 int rw_log_unmark_contiguous(struct rw_log *log)
 {
     /* A log that was opened with cleanup.policy=compact ignores a mark that it may still have. */
-    if (!log->contiguous && !rw_log_is_marked_contiguous(log))
+    if (!log->state.contiguous && !rw_log_is_marked_contiguous(log))
         return RW_OK;
     const int rc = rw_file_remove_in(log->env, log->dir, RW_CONTIGUOUS_NAME);
     if (!rc)
-        log->contiguous = false;
+        log->state.contiguous = false;
     return rc;
+}
+
+void rw_log_expect_gaps(struct rw_log *log)
+{
+    log->state.contiguous = false;
 }
 
 bool rw_log_is_contiguous(const struct rw_log *log)
 {
-    return atomic_load(&log->contiguous);
+    return atomic_load(&log->state.contiguous);
 }
 
 /* Kafka's compaction leaves gaps, and knows nothing of our files. */
@@ -48,13 +51,14 @@ int rw_log_allow_for_kafka(struct rw_log *log)
     int rc = rw_kafka_cleaned(log->env, log->dir, &cleaned);
     if (rc)
         return rc;
-    if (cleaned >= 0 && cleaned != log->manifest.kafka_cleaned)
-        log->manifest.first = log->manifest.indexed_from = log->manifest.dropped_below = INT64_MAX;
-    rw_log_note_number(log, &log->manifest.kafka_cleaned, cleaned);
-    log->contiguous = rw_log_is_marked_contiguous(log);
+    if (cleaned >= 0 && cleaned != log->state.manifest.kafka_cleaned)
+        log->state.manifest.first = log->state.manifest.indexed_from =
+            log->state.manifest.dropped_below = INT64_MAX;
+    rw_log_note_number(log, &log->state.manifest.kafka_cleaned, cleaned);
+    log->state.contiguous = rw_log_is_marked_contiguous(log);
     if (cleaned >= 0 && !log->read_only)
         rc = rw_log_unmark_contiguous(log);
     if (cleaned >= 0 || log->config.cleanup_compact)
-        log->contiguous = false;
+        log->state.contiguous = false;
     return rc;
 }

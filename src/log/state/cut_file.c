@@ -39,7 +39,7 @@ static int add_to_cut(struct rw_log *log, int64_t offset, struct piece piece)
     if (!rc)
         rc = rw_vfs_open(vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
     if (!rc) {
-        atomic_store(&log->cuts, RW_CUTS_KEPT);
+        atomic_store(&log->state.cuts.files, RW_CUTS_KEPT);
         rc = f->ops->size(f, &size);
     }
     if (!rc)
@@ -56,28 +56,42 @@ static int add_to_cut(struct rw_log *log, int64_t offset, struct piece piece)
 }
 
 int rw_log_keep_cut(struct rw_log *log, int64_t offset, struct rw_file *file, uint64_t from,
-                    uint64_t to)
+                    uint64_t to, bool may_cut)
 {
     uint64_t end = to;
     const int rc = find_last_nonzero(file, from, &end);
     if (rc || end == from)
         return rc;
-    if (log->no_cut)
+    if (!may_cut)
         return RW_E_CORRUPT;
     rw_diag(log->env->diag, RW_WARN, "log", "cutting off what a crash left unfinished",
             rw_kv_str("dir", log->dir), rw_kv_int("offset", offset),
             rw_kv_uint("bytes", to - from));
-    log->cut_bytes += to - from;
-    log->bytes_to_restore += end - from;
+    log->state.cuts.bytes += to - from;
+    if (log->state.cuts.bytes_to_restore != UINT64_MAX)
+        log->state.cuts.bytes_to_restore += end - from;
     /* The metadata log knows its synced end exactly. A batch may end with a few zeros. */
     end = to - end < RW_BATCH_HEADER_SIZE ? to : end + RW_BATCH_HEADER_SIZE;
-    return log->is_metadata ? RW_OK : add_to_cut(log, offset, (struct piece){file, from, end, {0}});
+    return log->kind == RW_LOG_METADATA
+               ? RW_OK
+               : add_to_cut(log, offset, (struct piece){file, from, end, {0}});
 }
 
 int rw_log_keep_cut_batch(struct rw_log *log, struct rw_slice batch)
 {
-    log->has_older_cut = true;
+    log->state.cuts.bytes_to_restore = UINT64_MAX;
     return add_to_cut(log, rw_log_end(log), (struct piece){.bytes = batch});
+}
+
+void rw_log_note_older_cut(struct rw_log *log)
+{
+    atomic_store(&log->state.cuts.files, RW_CUTS_KEPT);
+    log->state.cuts.bytes_to_restore = UINT64_MAX;
+}
+
+void rw_log_end_cutting(struct rw_log *log)
+{
+    log->state.cuts.bytes_at_open = log->state.bytes;
 }
 
 /* ---- removing ---- */
@@ -111,7 +125,7 @@ static int sweep_cuts(struct rw_log *log, const char *into)
         rc = vfs->ops->sync_dir(vfs, into);
     if (!rc)
         rc = vfs->ops->sync_dir(vfs, log->dir);
-    atomic_store(&log->cuts, rc ? RW_CUTS_KEPT : RW_CUTS_NONE);
+    atomic_store(&log->state.cuts.files, rc ? RW_CUTS_KEPT : RW_CUTS_NONE);
     return rc;
 }
 
@@ -122,8 +136,9 @@ int rw_log_remove_cuts(struct rw_log *log)
 
 int rw_log_remove_restored_cut(struct rw_log *log)
 {
-    const bool is_restored = log->bytes_to_restore > 0 && !log->has_older_cut &&
-                             rw_log_bytes(log) >= log->bytes_at_open + log->bytes_to_restore;
+    const struct rw_cuts *cuts = &log->state.cuts;
+    const bool is_restored = cuts->bytes_to_restore > 0 && cuts->bytes_to_restore != UINT64_MAX &&
+                             rw_log_bytes(log) >= cuts->bytes_at_open + cuts->bytes_to_restore;
     return is_restored ? rw_log_remove_cuts(log) : RW_OK;
 }
 
@@ -132,7 +147,7 @@ int rw_log_quarantine_cuts(struct rw_log *log)
     struct rw_vfs *vfs = log->env->vfs;
     struct rw_path stray, parent;
     struct rw_uuid id;
-    if (atomic_load(&log->cuts) == RW_CUTS_NONE)
+    if (atomic_load(&log->state.cuts.files) == RW_CUTS_NONE)
         return RW_OK;
     log->env->rand->fill(log->env->rand, id.b, sizeof(id.b));
     int rc = rw_log_name_aside(log->dir, id, "stray", &stray);
@@ -149,12 +164,12 @@ int rw_log_quarantine_cuts(struct rw_log *log)
 
 bool rw_log_give_up_cuts(struct rw_log *log)
 {
-    enum rw_cuts kept = RW_CUTS_KEPT;
-    return atomic_load(&log->cuts) == kept &&
-           atomic_compare_exchange_strong(&log->cuts, &kept, RW_CUTS_GIVEN_UP);
+    enum rw_cut_files kept = RW_CUTS_KEPT;
+    return atomic_load(&log->state.cuts.files) == kept &&
+           atomic_compare_exchange_strong(&log->state.cuts.files, &kept, RW_CUTS_GIVEN_UP);
 }
 
 uint64_t rw_log_cut_bytes(const struct rw_log *log)
 {
-    return log->cut_bytes;
+    return log->state.cuts.bytes;
 }

@@ -12,12 +12,13 @@ static int reserve_deleted(struct rw_log *log, size_t n)
 {
     rw_log_lock(log);
     int rc = RW_OK;
-    if (log->deleted_n + n > log->deleted_cap) {
-        size_t cap = log->deleted_n + n + 8;
-        struct rw_segment **p = rw_realloc_array(log->deleted, cap, sizeof(struct rw_segment *));
+    if (log->state.deleted_n + n > log->state.deleted_cap) {
+        size_t cap = log->state.deleted_n + n + 8;
+        struct rw_segment **p =
+            rw_realloc_array(log->state.deleted, cap, sizeof(struct rw_segment *));
         if (p) {
-            log->deleted = p;
-            log->deleted_cap = cap;
+            log->state.deleted = p;
+            log->state.deleted_cap = cap;
         } else {
             rc = RW_E_NOMEM;
         }
@@ -30,13 +31,13 @@ static int reserve_deleted(struct rw_log *log, size_t n)
 static void move_to_deleted(struct rw_log *log, size_t i, int64_t delete_at)
 {
     rw_log_lock(log);
-    struct rw_segment *s = log->segments[i];
-    memmove(log->segments + i, log->segments + i + 1,
-            (log->segments_n - i - 1) * sizeof(*log->segments));
-    log->segments_n--;
-    log->bytes -= s->size;
+    struct rw_segment *s = log->state.segments[i];
+    memmove(log->state.segments + i, log->state.segments + i + 1,
+            (log->state.segments_n - i - 1) * sizeof(*log->state.segments));
+    log->state.segments_n--;
+    log->state.bytes -= s->size;
     s->delete_at = delete_at;
-    log->deleted[log->deleted_n++] = s;
+    log->state.deleted[log->state.deleted_n++] = s;
     rw_log_unlock(log);
 }
 
@@ -53,7 +54,7 @@ static int rename_one(struct rw_log *log, struct rw_segment *s)
         return rw_log_fail(log, rc, "deleting a segment", s->base);
     rw_log_lock(log);
     s->renamed = true;
-    log->dir_changes++;
+    rw_log_note_name_change(log);
     rw_log_unlock(log);
     return RW_OK;
 }
@@ -66,10 +67,10 @@ static int rename_one(struct rw_log *log, struct rw_segment *s)
 
 int rw_log_delete_behind(struct rw_log *log, size_t keep)
 {
-    int rc = reserve_deleted(log, log->segments_n - keep);
+    int rc = reserve_deleted(log, log->state.segments_n - keep);
     if (!rc)
         rc = rw_log_sync_directory(log);
-    while (!rc && log->segments_n > keep) {
+    while (!rc && log->state.segments_n > keep) {
         struct rw_segment *last = rw_log_active(log);
         /* Its entries would prove a loss. */
         if ((rc = rw_batch_index_cut(log, last, 0)) != RW_OK)
@@ -77,7 +78,7 @@ int rw_log_delete_behind(struct rw_log *log, size_t keep)
         rc = rename_one(log, last);
         if (rc)
             return rc;
-        move_to_deleted(log, log->segments_n - 1, delete_at(log));
+        move_to_deleted(log, log->state.segments_n - 1, delete_at(log));
         rc = rw_log_sync_directory(log);
         if (rc) /* half a truncation */
             return rw_log_fail(log, rc, "deleting a segment", last->base);
@@ -89,9 +90,9 @@ struct rw_segment *rw_log_first_named(struct rw_log *log)
 {
     struct rw_segment *s = NULL;
     rw_log_lock(log);
-    for (size_t i = 0; i < log->deleted_n && !s; i++)
-        if (!log->deleted[i]->renamed)
-            s = log->deleted[i];
+    for (size_t i = 0; i < log->state.deleted_n && !s; i++)
+        if (!log->state.deleted[i]->renamed)
+            s = log->state.deleted[i];
     rw_log_unlock(log);
     return s;
 }
@@ -100,18 +101,18 @@ struct rw_segment *rw_log_first_named(struct rw_log *log)
 static void note_deletion(struct rw_log *log)
 {
     rw_log_lock(log);
-    const int64_t first = log->segments[0]->base;
+    const int64_t first = log->state.segments[0]->base;
     rw_log_unlock(log);
-    if (log->manifest.first < first)
-        rw_log_note_number(log, &log->manifest.first, first);
+    if (log->state.manifest.first < first)
+        rw_log_note_number(log, &log->state.manifest.first, first);
 }
 
 /* No crash brings this segment back any more, nor one before it. */
 static void note_gone(struct rw_log *log, int64_t base)
 {
     rw_log_lock(log);
-    if (base >= log->deleted_unsynced.last)
-        log->deleted_unsynced.first = INT64_MAX;
+    if (base >= log->state.deleted_unsynced.last)
+        log->state.deleted_unsynced.first = INT64_MAX;
     rw_log_unlock(log);
 }
 
@@ -142,17 +143,18 @@ static struct rw_segment *take_due(struct rw_log *log, int64_t now_ms)
     struct rw_segment *s = NULL;
     uint64_t waiting = 0;
     rw_log_lock(log);
-    for (size_t i = 0; i < log->deleted_n; i++)
-        waiting += log->deleted[i]->size;
+    for (size_t i = 0; i < log->state.deleted_n; i++)
+        waiting += log->state.deleted[i]->size;
     const bool hurry = log->config.retention_bytes >= 0 && log->config.cleanup_delete &&
                        waiting > (uint64_t)log->config.segment_bytes;
-    for (size_t i = 0; i < log->deleted_n && !s; i++) {
-        if (!log->deleted[i]->renamed || (!hurry && log->deleted[i]->delete_at > now_ms))
+    for (size_t i = 0; i < log->state.deleted_n && !s; i++) {
+        if (!log->state.deleted[i]->renamed ||
+            (!hurry && log->state.deleted[i]->delete_at > now_ms))
             continue;
-        s = log->deleted[i];
-        log->deleted_n--;
-        memmove(log->deleted + i, log->deleted + i + 1,
-                (log->deleted_n - i) * sizeof(*log->deleted));
+        s = log->state.deleted[i];
+        log->state.deleted_n--;
+        memmove(log->state.deleted + i, log->state.deleted + i + 1,
+                (log->state.deleted_n - i) * sizeof(*log->state.deleted));
     }
     rw_log_unlock(log);
     return s;
@@ -186,22 +188,22 @@ void rw_log_unlink_deleted(struct rw_log *log, int64_t now_ms)
 
 int rw_log_take_out_first(struct rw_log *log, size_t n)
 {
-    RW_ASSERT(n < log->segments_n);
+    RW_ASSERT(n < log->state.segments_n);
     const int rc = reserve_deleted(log, n);
     if (rc)
         return rc;
     /* The start moves first: no reader may be sent to a segment that is about to go. */
     rw_log_lock(log);
-    int64_t start = log->segments[n]->base;
-    if (start > atomic_load(&log->start))
-        atomic_store(&log->start, start);
-    if (start > atomic_load(&log->durable))
-        atomic_store(&log->durable, start);
+    int64_t start = log->state.segments[n]->base;
+    if (start > atomic_load(&log->state.start))
+        atomic_store(&log->state.start, start);
+    if (start > atomic_load(&log->state.durable))
+        atomic_store(&log->state.durable, start);
     for (size_t i = 0; i < n; i++)
-        if (log->segments[i]->synced < log->segments[i]->size) {
-            log->deleted_unsynced.first =
-                rw_min(log->deleted_unsynced.first, log->segments[i]->base);
-            log->deleted_unsynced.last = log->segments[i]->base;
+        if (log->state.segments[i]->synced < log->state.segments[i]->size) {
+            log->state.deleted_unsynced.first =
+                rw_min(log->state.deleted_unsynced.first, log->state.segments[i]->base);
+            log->state.deleted_unsynced.last = log->state.segments[i]->base;
         }
     rw_log_trim_epochs(log);
     rw_log_unlock(log);

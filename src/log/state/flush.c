@@ -18,33 +18,35 @@
 void rw_log_take_token(struct rw_log *log)
 {
     /* Without a limit: who has the token is in a sync and will come back. */
-    while (log->flushing)
+    while (log->state.flushing)
         (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex, -1);
-    log->flushing = true;
+    log->state.flushing = true;
 }
 
 void rw_log_give_token(struct rw_log *log)
 {
-    log->flushing = false;
+    log->state.flushing = false;
     log->env->sync->broadcast(log->env->sync, log->flushed);
 }
 
 /* The first segment with something unsynced; they form a suffix of the list. [L] */
 static struct rw_segment *first_unsynced(const struct rw_log *log, int64_t *ret_covers)
 {
-    size_t i = log->segments_n;
-    while (i > 0 && log->segments[i - 1]->synced < log->segments[i - 1]->size)
+    size_t i = log->state.segments_n;
+    while (i > 0 && log->state.segments[i - 1]->synced < log->state.segments[i - 1]->size)
         i--;
     /* An empty active segment has nothing to sync, but may hide an unsynced one before it. */
-    if (i == log->segments_n && i > 1 && log->segments[i - 1]->size == 0) {
+    if (i == log->state.segments_n && i > 1 && log->state.segments[i - 1]->size == 0) {
         i--;
-        while (i > 0 && log->segments[i - 1]->synced < log->segments[i - 1]->size)
+        while (i > 0 && log->state.segments[i - 1]->synced < log->state.segments[i - 1]->size)
             i--;
     }
-    if (i == log->segments_n || log->segments[i]->synced == log->segments[i]->size)
+    if (i == log->state.segments_n ||
+        log->state.segments[i]->synced == log->state.segments[i]->size)
         return NULL;
-    *ret_covers = i + 1 < log->segments_n ? log->segments[i + 1]->base : atomic_load(&log->end);
-    return log->segments[i];
+    *ret_covers = i + 1 < log->state.segments_n ? log->state.segments[i + 1]->base
+                                                : atomic_load(&log->state.end);
+    return log->state.segments[i];
 }
 
 /* Somebody deleted or moved the file that is written to, and its records are gone when this process
@@ -116,7 +118,7 @@ int rw_log_sync_manifest(struct rw_log *log)
     const int rc = rw_log_store_manifest(log);
     return !rc || is_shortage(rc)
                ? rc
-               : rw_log_fail(log, rc, "writing the manifest", atomic_load(&log->durable));
+               : rw_log_fail(log, rc, "writing the manifest", atomic_load(&log->state.durable));
 }
 
 int rw_log_sync_directory(struct rw_log *log)
@@ -125,19 +127,19 @@ int rw_log_sync_directory(struct rw_log *log)
     if (rc)
         return rc;
     rw_log_lock(log);
-    uint64_t changes = log->dir_changes;
-    bool dirty = log->dir_synced != changes;
+    uint64_t changes = log->files.dir_changes;
+    bool dirty = log->state.dir_synced != changes;
     rw_log_unlock(log);
     if (!dirty)
         return RW_OK;
     rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     if (rc)
-        return is_shortage(rc)
-                   ? rc
-                   : rw_log_fail(log, rc, "syncing the directory", atomic_load(&log->durable));
+        return is_shortage(rc) ? rc
+                               : rw_log_fail(log, rc, "syncing the directory",
+                                             atomic_load(&log->state.durable));
     rw_log_lock(log);
-    if (changes > log->dir_synced)
-        log->dir_synced = changes;
+    if (changes > log->state.dir_synced)
+        log->state.dir_synced = changes;
     rw_log_unlock(log);
     return RW_OK;
 }
@@ -160,7 +162,7 @@ static int flush_to(struct rw_log *log, int64_t target)
         int64_t covers = 0;
         struct rw_segment *s = first_unsynced(log, &covers);
         if (!s) {
-            atomic_store(&log->durable, atomic_load(&log->end));
+            atomic_store(&log->state.durable, atomic_load(&log->state.end));
             rw_log_unlock(log);
             return RW_OK;
         }
@@ -178,10 +180,10 @@ static int flush_to(struct rw_log *log, int64_t target)
         if (!rc) {
             rw_zeros_ahead_note_sync(log, size - s->synced);
             s->synced = again ? size - 1 : size;
-            if (covers > atomic_load(&log->durable))
-                atomic_store(&log->durable, covers);
+            if (covers > atomic_load(&log->state.durable))
+                atomic_store(&log->state.durable, covers);
         }
-        bool enough = atomic_load(&log->durable) >= target && !again;
+        bool enough = atomic_load(&log->state.durable) >= target && !again;
         rw_log_unlock(log);
         rw_segment_unref(s);
         if (rc || enough)
@@ -193,8 +195,9 @@ static int flush_to(struct rw_log *log, int64_t target)
  * shorten it, and recovery would take its end for that of the log. [L] */
 static bool has_unsynced_deleted(const struct rw_log *log)
 {
-    for (size_t i = 0; i < log->deleted_n; i++)
-        if (!log->deleted[i]->renamed && log->deleted[i]->synced < log->deleted[i]->size)
+    for (size_t i = 0; i < log->state.deleted_n; i++)
+        if (!log->state.deleted[i]->renamed &&
+            log->state.deleted[i]->synced < log->state.deleted[i]->size)
             return true;
     return false;
 }
@@ -202,13 +205,13 @@ static bool has_unsynced_deleted(const struct rw_log *log)
 static int store_due_manifest(struct rw_log *log)
 {
     rw_log_lock(log);
-    const bool is_due = log->is_manifest_due;
-    log->is_manifest_due = false;
+    const bool is_due = log->state.manifest_file.is_due;
+    log->state.manifest_file.is_due = false;
     rw_log_unlock(log);
     const int rc = is_due ? rw_log_sync_directory(log) : RW_OK;
     if (rc) {
         rw_log_lock(log);
-        log->is_manifest_due = true;
+        log->state.manifest_file.is_due = true;
         rw_log_unlock(log);
     }
     return rc;
@@ -216,7 +219,7 @@ static int store_due_manifest(struct rw_log *log)
 
 static int try_flush(struct rw_log *log, int64_t target)
 {
-    if (atomic_load(&log->cuts) == RW_CUTS_GIVEN_UP && rw_log_remove_cuts(log))
+    if (atomic_load(&log->state.cuts.files) == RW_CUTS_GIVEN_UP && rw_log_remove_cuts(log))
         rw_diag(log->env->diag, RW_WARN, "log", "cannot remove the bytes that recovery has cut",
                 rw_kv_str("dir", log->dir));
     rw_log_lock(log);
@@ -235,8 +238,8 @@ static int sync_sealed_files(struct rw_log *log)
 {
     int rc = RW_OK;
     rw_log_lock(log);
-    for (size_t i = 0; !rc && i < log->segments_n; i++) {
-        struct rw_segment *s = log->segments[i];
+    for (size_t i = 0; !rc && i < log->state.segments_n; i++) {
+        struct rw_segment *s = log->state.segments[i];
         if (!s->sealed || s->synced == s->size)
             continue;
         rw_segment_ref(s);
@@ -260,39 +263,39 @@ static int sync_sealed_files(struct rw_log *log)
 static int flush_with_token(struct rw_log *log, int64_t target)
 {
     int rc = try_flush(log, target);
-    if (rc != RW_E_LIMIT || atomic_load(&log->state))
+    if (rc != RW_E_LIMIT || atomic_load(&log->files.failure))
         return rc;
     rc = sync_sealed_files(log);
     if (rc)
         return rc;
-    return rw_file_cache_close_idle(log->files) ? try_flush(log, target) : RW_E_LIMIT;
+    return rw_file_cache_close_idle(log->files.cache) ? try_flush(log, target) : RW_E_LIMIT;
 }
 
 int rw_log_flush_all(struct rw_log *log)
 {
-    return flush_with_token(log, atomic_load(&log->end));
+    return flush_with_token(log, atomic_load(&log->state.end));
 }
 
 /* A shortage is waited for `waits` times. */
 static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
 {
-    int64_t target = atomic_load(&log->end);
+    int64_t target = atomic_load(&log->state.end);
     int rc = RW_OK;
     rw_log_lock(log);
     while (!rc && !log->read_only) {
         /* A truncation may have taken away what was to be flushed. */
-        if (target > atomic_load(&log->end))
-            target = atomic_load(&log->end);
-        if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log) &&
-            log->agreeing <= log->agreed && !log->is_manifest_due &&
-            atomic_load(&log->cuts) != RW_CUTS_GIVEN_UP)
+        if (target > atomic_load(&log->state.end))
+            target = atomic_load(&log->state.end);
+        if (atomic_load(&log->state.durable) >= target && !has_unsynced_deleted(log) &&
+            log->state.agreeing <= log->state.agreed && !log->state.manifest_file.is_due &&
+            atomic_load(&log->state.cuts.files) != RW_CUTS_GIVEN_UP)
             break;
-        if (atomic_load(&log->state)) {
+        if (atomic_load(&log->files.failure)) {
             rc = RW_E_OFFLINE;
-        } else if (log->flushing) {
+        } else if (log->state.flushing) {
             (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex, -1);
         } else {
-            log->flushing = true;
+            log->state.flushing = true;
             rw_log_unlock(log);
             rc = flush_with_token(log, target);
             rw_log_lock(log);
@@ -305,10 +308,10 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
         }
     }
     rw_log_unlock(log);
-    if (!rc && atomic_load(&log->state))
+    if (!rc && atomic_load(&log->files.failure))
         rc = RW_E_OFFLINE;
     if (!rc && ret_durable)
-        *ret_durable = atomic_load(&log->durable);
+        *ret_durable = atomic_load(&log->state.durable);
     return rc;
 }
 
@@ -320,4 +323,9 @@ int rw_log_flush(struct rw_log *log, int64_t *ret_durable)
 int rw_log_flush_now(struct rw_log *log, int64_t *ret_durable)
 {
     return flush(log, 0, ret_durable);
+}
+
+void rw_log_note_names_synced(struct rw_log *log)
+{
+    log->state.dir_synced = log->files.dir_changes;
 }

@@ -100,8 +100,10 @@ int rw_log_convert_old_labels(struct rw_log *log)
     int rc = vfs->ops->list(vfs, log->dir, read_label, &f);
     if (rc)
         return rc;
-    take_labels(&log->manifest, &f);
-    log->manifest_file.is_kept = log->manifest_file.is_dirty = true;
+    take_labels(&log->state.manifest, &f);
+    if (!rw_log_keeps_manifest(log))
+        log->state.manifest_file.presence = RW_MANIFEST_MISSING;
+    log->state.manifest_file.is_dirty = true;
     if (log->read_only)
         return RW_OK;
     rc = rw_log_sync_directory(log);

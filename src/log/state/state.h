@@ -5,6 +5,26 @@
 #include "log/segment/files.h"
 #include "log/state/damage.h"
 
+/* ---- offsets.c ---- */
+
+/* While opening: first the end, perhaps repeatedly, and then the other two. */
+void rw_log_set_end(struct rw_log *log, int64_t end);
+void rw_log_set_start(struct rw_log *log, int64_t start, int64_t durable);
+/* [W] The records below it are deleted. */
+void rw_log_advance_start(struct rw_log *log, int64_t start);
+/* [W] Sets the start to an earlier value of it, but not below the first segment. */
+void rw_log_restore_start(struct rw_log *log, int64_t start);
+/* [W] [L] So many written bytes after the end of the active segment become part of the log. */
+void rw_log_publish(struct rw_log *log, uint64_t bytes, int64_t end);
+/* [W] The files were cut: forgets all that is known of the offsets from `end` on. */
+void rw_log_cut_offsets(struct rw_log *log, int64_t end);
+/* [W] All segments were deleted, and this empty one begins the log anew. */
+void rw_log_restart_with(struct rw_log *log, struct rw_segment *first);
+/* Read-only. [L] The end is never below the start, also while the writer makes a batch smaller
+ * that has both in it. */
+void rw_log_mirror_offsets(struct rw_log *log, int64_t start, int64_t intact_end);
+void rw_log_set_corrupt_end(struct rw_log *log, int64_t end);
+
 /* ---- segment_list.c ---- */
 
 /* Index of the segment with the greatest base <= offset, 0 when all are above. [L] */
@@ -20,6 +40,12 @@ struct rw_segment *rw_log_hold(struct rw_log *log, int64_t offset, const struct 
 /* Room for one more segment, so that the next push can not fail. */
 RW_MUST int rw_log_reserve_segment(struct rw_log *log);
 void rw_log_push_segment(struct rw_log *log, struct rw_segment *segment);
+/* [L] Releases the n segments from `at` on, and puts one in their place unless `with` is NULL. */
+void rw_log_replace_segments(struct rw_log *log, size_t at, size_t n, struct rw_segment *with);
+/* Read-only. [L] */
+void rw_log_resize_active(struct rw_log *log, uint64_t size);
+/* Read-only. [L] Takes the segments of a newer handle, which gets the old ones, to be closed. */
+void rw_log_exchange_segments(struct rw_log *log, struct rw_log *other);
 
 /* ---- deleted.c ---- */
 
@@ -50,6 +76,8 @@ RW_MUST int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s);
 RW_MUST int rw_log_sync_directory(struct rw_log *log);
 /* The same for the manifest alone. */
 RW_MUST int rw_log_sync_manifest(struct rw_log *log);
+/* While opening: the caller syncs the directory itself. */
+void rw_log_note_names_synced(struct rw_log *log);
 
 /* ---- epoch_cache.c ---- */
 
@@ -61,36 +89,46 @@ void rw_log_trim_epochs(struct rw_log *log);
 void rw_log_truncate_epochs(struct rw_log *log, int64_t offset);
 /* Writes leader-epoch-checkpoint if it has changed. The caller holds the token. */
 RW_MUST int rw_log_write_epochs(struct rw_log *log, bool durably);
+/* While opening: replaces the checkpoint's epochs by those that were found in the log. */
+void rw_log_take_epochs(struct rw_log *log, struct rw_epochs take_found);
+/* [W] [L] Makes room for n calls of rw_log_note_epoch(). */
+RW_MUST int rw_log_reserve_epochs(struct rw_log *log, size_t n);
+void rw_log_note_epoch(struct rw_log *log, const struct rw_batch *batch);
 
 /* ---- manifest_file.c ---- */
 
 /* After a crash, the first makes the second read what is on the disk. */
 RW_MUST int rw_log_drop_cached_manifest(struct rw_log *log);
 RW_MUST int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence);
-/* Changes a number of the manifest. */
+/* `has_crashed`: the log existed, and was not closed cleanly. */
+void rw_log_apply_verdict(struct rw_log *log, const struct rw_recovery_verdict *v,
+                          int64_t recovery_point, bool has_crashed);
+/* [L] Recovery must know whether the stored high watermark may be ahead of the syncs. */
+void rw_log_note_policy(struct rw_log *log);
+static inline bool rw_log_keeps_manifest(const struct rw_log *log)
+{
+    return log->state.manifest_file.presence != RW_MANIFEST_NOT_KEPT;
+}
+/* For state/: changes a number of the manifest. */
 void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value);
+/* No segment from this base on may be missing; INT64_MAX: nothing is known. */
+void rw_log_note_first(struct rw_log *log, int64_t base);
+/* While opening: no record is missing between these two segments. True: that is news. */
+bool rw_log_note_gap(struct rw_log *log, struct rw_range gap);
+/* While opening: the log begins with the segment that is its first now. */
+void rw_log_note_segments(struct rw_log *log);
+/* While opening: no outdated batch index is left. */
+void rw_log_note_entries_current(struct rw_log *log);
 /* Notes in the manifest which segments must have batch indexes. */
 void rw_log_note_adopted(struct rw_log *log);
+/* [W] What lay before the first segment was deleted on all replicas. */
+void rw_log_note_deleted(struct rw_log *log);
+void rw_log_raise_deleted(struct rw_log *log, int64_t below);
 void rw_log_raise_offloaded(struct rw_log *log, struct rw_offloaded offloaded);
 /* For rw_log_sync_manifest(). On a full disk the file may go instead. */
 RW_MUST int rw_log_store_manifest(struct rw_log *log);
 /* Makes durable what rw_log_agree() was told. The caller holds the token. */
 RW_MUST int rw_log_store_agreement(struct rw_log *log);
-/* Every append is synced, or in the broker's journal, before it is acknowledged. */
-static inline bool rw_log_is_synced_always(const struct rw_log *log)
-{
-    return log->config.flush_messages == 1 || log->config.flush_ms == 0;
-}
-
-/* [L] Recovery must know whether the stored high watermark may be ahead of the syncs. */
-static inline void rw_log_note_policy(struct rw_log *log)
-{
-    if (!log->is_served || log->manifest.is_synced_always == rw_log_is_synced_always(log))
-        return;
-    log->manifest.is_synced_always = rw_log_is_synced_always(log);
-    log->manifest_file.is_dirty = true;
-}
-
 /* ---- old_labels.c ---- */
 
 /* While opening, after the manifest was loaded. */
@@ -106,9 +144,13 @@ RW_MUST int rw_log_read_old_sync_point(const struct rw_log *log, int64_t *synced
  * before its first record, gone before there can be a gap (a replica's log of compacted batches;
  * compaction). Logs that another program made do not have it. Search relies on it, and so does the
  * check of a batch that has no entry.
+ *
+ * Who sets it syncs the directory.
  */
 RW_MUST int rw_log_mark_contiguous(struct rw_log *log);
 RW_MUST int rw_log_unmark_contiguous(struct rw_log *log);
+/* Read-only: the writer has removed the mark. */
+void rw_log_expect_gaps(struct rw_log *log);
 bool rw_log_is_marked_contiguous(const struct rw_log *log);
 /* While opening, after the manifest was loaded: believes the mark unless Kafka has compacted. */
 RW_MUST int rw_log_allow_for_kafka(struct rw_log *log);
@@ -118,9 +160,17 @@ RW_MUST int rw_log_allow_for_kafka(struct rw_log *log);
 /* What lies below the log start is left out. */
 void rw_log_note_damage(struct rw_log *log, struct rw_range range);
 bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range);
+/* While opening: the same for offsets that went with all segments. */
+void rw_log_note_damage_below_start(struct rw_log *log, struct rw_range range);
+/* Read-only. [L] */
+void rw_log_forget_damage_from(struct rw_log *log, int64_t offset);
 void rw_log_note_unread_producers(struct rw_log *log, int64_t from);
-/* Makes `all`, which is a field of the log and may be empty, cover the range. */
-void rw_log_widen_range(struct rw_log *log, struct rw_range *all, struct rw_range range);
+void rw_log_forget_unread_producers(struct rw_log *log);
+void rw_log_note_undecided(struct rw_log *log, struct rw_range range);
+/* While opening: a replica ends below its synced mark. */
+void rw_log_note_short(struct rw_log *log, int64_t synced);
+/* A break was adopted that nothing confirms. That is durable before its entry hides the doubt. */
+RW_MUST int rw_log_note_unconfirmed(struct rw_log *log);
 /* Call this before corrupt batches are overwritten, because readers see the new bytes at once. */
 void rw_log_note_patch(struct rw_log *log, struct rw_range range);
 /* Before tombstones or markers below this offset may be gone (damage.h). The next flush stores it.
@@ -128,5 +178,7 @@ void rw_log_note_patch(struct rw_log *log, struct rw_range range);
 void rw_log_note_dropped(struct rw_log *log, int64_t below);
 /* They are no longer the log's, and neither are their gaps and damage. */
 void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
+/* While opening, once the end is known. */
+void rw_log_forget_beyond_end(struct rw_log *log);
 /* For the offsets between the segment's last batch and its end: are they lost? */
 bool rw_log_lacks(struct rw_log *log, const struct rw_segment *s, struct rw_range rest);

@@ -53,7 +53,7 @@ static int validate(struct rw_log *log, struct rw_append *a)
         if (rc == RW_OK)
             rw_batch_correct(a->bytes, a->n, &rules, &result);
     } else {
-        rc = rw_batch_validate(a->bytes, a->n, &rules, &log->scratch, &result);
+        rc = rw_batch_validate(a->bytes, a->n, &rules, &log->write.scratch, &result);
     }
     if (rc) {
         a->info.bad_record = result.bad_record;
@@ -97,9 +97,9 @@ static int check_transaction(const struct rw_log *log, struct rw_append *a,
                              const struct rw_batch *batch)
 {
     const bool transactional = batch->attributes & RW_ATTR_TRANSACTIONAL;
-    if (!transactional && !log->producers.oldest_txn)
+    if (!transactional && !log->write.producers.oldest_txn)
         return RW_OK;
-    const struct rw_producer *p = rw_producers_find(&log->producers, batch->producer_id);
+    const struct rw_producer *p = rw_producers_find(&log->write.producers, batch->producer_id);
     const bool is_open = p && p->txn_first_offset >= 0;
     if (!transactional && is_open)
         return refuse(&a->info, RW_E_REFUSED, "the producer has an open transaction here");
@@ -115,7 +115,7 @@ static int check_transaction(const struct rw_log *log, struct rw_append *a,
 
 static bool is_stranger(const struct rw_log *log, int64_t producer_id)
 {
-    const struct rw_producer *p = rw_producers_find(&log->producers, producer_id);
+    const struct rw_producer *p = rw_producers_find(&log->write.producers, producer_id);
     return !p || p->epoch == RW_NO_PRODUCER_EPOCH;
 }
 
@@ -123,15 +123,15 @@ static bool is_stranger(const struct rw_log *log, int64_t producer_id)
  * cannot rule out a retry, because producers choose them. */
 static bool may_repeat_skipped(const struct rw_log *log, const struct rw_batch *batch)
 {
-    const struct rw_producer *p = rw_producers_find(&log->producers, batch->producer_id);
+    const struct rw_producer *p = rw_producers_find(&log->write.producers, batch->producer_id);
     return !p || p->has_corrupt_batch || p->batches_n == 0 ||
-           p->batches[p->batches_n - 1].last_offset < log->skipped_below;
+           p->batches[p->batches_n - 1].last_offset < log->state.skipped_below;
 }
 
 /* The producer must have a batch in the log. */
 static bool has_used_sequence(const struct rw_log *log, const struct rw_batch *batch)
 {
-    const struct rw_producer *p = rw_producers_find(&log->producers, batch->producer_id);
+    const struct rw_producer *p = rw_producers_find(&log->write.producers, batch->producer_id);
     return p->epoch == batch->producer_epoch &&
            batch->base_sequence < p->batches[p->batches_n - 1].last_sequence;
 }
@@ -140,10 +140,11 @@ static bool has_used_sequence(const struct rw_log *log, const struct rw_batch *b
 static int check_producer(struct rw_log *log, struct rw_append *a, const struct rw_batch *batch)
 {
     struct rw_producer_verdict verdict;
-    int rc = rw_producers_check(&log->producers, batch, &verdict);
+    int rc = rw_producers_check(&log->write.producers, batch, &verdict);
     if (rc == RW_E_SEQUENCE && rw_log_recall_late(log, batch->producer_id)) {
-        rc = rw_producers_check(&log->producers, batch, &verdict);
-        if (rc == RW_E_SEQUENCE && !log->has_recalled_all && has_used_sequence(log, batch))
+        rc = rw_producers_check(&log->write.producers, batch, &verdict);
+        if (rc == RW_E_SEQUENCE && log->write.recall != RW_RECALL_COMPLETE &&
+            has_used_sequence(log, batch))
             return refuse(&a->info, RW_E_TIMEOUT,
                           "it may be a retry of a batch that cannot be read at present");
     }
@@ -159,7 +160,7 @@ static int check_producer(struct rw_log *log, struct rw_append *a, const struct 
         a->info.log_append_time = log->config.log_append_time ? verdict.timestamp : -1;
         return RW_OK;
     }
-    if (log->awaits_producers && (rc || is_stranger(log, batch->producer_id)))
+    if (log->write.earlier == RW_PRODUCERS_AWAITED && (rc || is_stranger(log, batch->producer_id)))
         return refuse(&a->info, RW_E_TIMEOUT,
                       "a producer snapshot was lost, and is being made again from the bucket");
     if (a->args.awaits_repair && may_repeat_skipped(log, batch))
@@ -178,7 +179,7 @@ static int check_producer(struct rw_log *log, struct rw_append *a, const struct 
 /* Nobody is forgotten while it may repeat a batch, and nobody in silence. */
 static int admit_stranger(struct rw_log *log, struct rw_append *a, const struct rw_batch *batch)
 {
-    struct rw_producers *ps = &log->producers;
+    struct rw_producers *ps = &log->write.producers;
     const char *what = NULL;
     int rc = RW_OK;
     if (ps->n >= RW_PRODUCERS_MAX) {
@@ -201,7 +202,7 @@ static int admit_stranger(struct rw_log *log, struct rw_append *a, const struct 
 static int admit_producer(const struct rw_gather *g, struct rw_append *a,
                           const struct rw_batch *batch)
 {
-    struct rw_producers *ps = &g->log->producers;
+    struct rw_producers *ps = &g->log->write.producers;
     int rc = RW_OK;
     if (batch->producer_id < 0)
         return RW_OK;
@@ -246,7 +247,7 @@ static void stamp(struct rw_append *a, const struct rw_batch *batch)
  * would span more offsets than its index can hold, does the gap lie between the two. */
 static int roll_for(struct rw_log *log, int64_t first, int64_t last)
 {
-    const int64_t end = atomic_load(&log->end);
+    const int64_t end = atomic_load(&log->state.end);
     return rw_log_roll_with_reserve(log, last - end <= INT32_MAX ? end : first);
 }
 
@@ -311,7 +312,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         rw_gather_write(g);
     if (g->failed)
         return g->failed;
-    int64_t next = atomic_load(&log->end), thinned_below = 0;
+    int64_t next = atomic_load(&log->state.end), thinned_below = 0;
     bool has_gap = false;
     size_t markers = 0;
     for (size_t at = 0; at < a->n;) {
@@ -327,7 +328,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         if (batch.records_count <= rw_batch_last_offset(&batch) - next)
             thinned_below = rw_batch_last_offset(&batch) + 1;
         if (batch.producer_id >= 0 &&
-            (rc = rw_producers_reserve(&log->producers, batch.producer_id)) != RW_OK)
+            (rc = rw_producers_reserve(&log->write.producers, batch.producer_id)) != RW_OK)
             return rc;
         if (!item.batches)
             item.first_offset = batch.base_offset;
@@ -356,11 +357,11 @@ static int gather(struct rw_gather *g, struct rw_append *a)
     a->info = (struct rw_append_info){-1, -1, -1, false, false, -1, NULL};
     if (g->failed)
         return g->failed;
-    if (atomic_load(&g->log->state))
+    if (atomic_load(&g->log->files.failure))
         return RW_E_OFFLINE;
     if (g->log->read_only)
         return RW_E_PERM;
-    if (g->log->is_appending && !g->is_written)
+    if (g->log->write.is_appending && !g->is_written)
         return RW_E_AGAIN;
     if (!a->n)
         return refuse(&a->info, RW_E_INVAL, "no batch");

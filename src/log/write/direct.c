@@ -45,7 +45,7 @@ static bool make_room(struct rw_log_direct *d, size_t n)
 static bool continues_segment(const struct rw_log *log, const uint8_t *bytes, size_t n,
                               int64_t now_ms)
 {
-    int64_t next = atomic_load(&log->end), max_timestamp = -1;
+    int64_t next = atomic_load(&log->state.end), max_timestamp = -1;
     const struct rw_entry *last = &rw_log_active(log)->batches.last;
     struct rw_batch b;
     if (rw_entry_end_offset(last) != next || rw_entry_end_at(last) != rw_log_active(log)->size)
@@ -66,7 +66,7 @@ bool rw_log_direct_begin(struct rw_log_direct *d, struct rw_log *log, const uint
                          size_t n, int64_t now_ms)
 {
     struct rw_segment *s = rw_log_active(log);
-    if (rw_log_state(log) || log->is_appending || !make_room(d, n) ||
+    if (rw_log_state(log) || log->write.is_appending || !make_room(d, n) ||
         !continues_segment(log, bytes, n, now_ms))
         return false;
     d->log = log;
@@ -76,7 +76,7 @@ bool rw_log_direct_begin(struct rw_log_direct *d, struct rw_log *log, const uint
     d->now_ms = now_ms;
     memcpy(d->bytes, bytes, n);
     rw_gather_reserve(log, s, n);
-    log->is_appending = true;
+    log->write.is_appending = true;
     return true;
 }
 
@@ -123,7 +123,7 @@ int rw_log_direct_write(struct rw_log_direct *d)
     if (rc == RW_OK)
         return RW_OK;
     rc = rw_gather_write_failed(d->log, s, rc);
-    d->log->is_appending = false;
+    d->log->write.is_appending = false;
     return rc;
 }
 
@@ -131,12 +131,12 @@ int rw_log_direct_commit(struct rw_log_direct *d)
 {
     struct rw_append a = {.bytes = d->bytes, .n = d->n, .args.now_ms = d->now_ms};
     const int rc = rw_log_append_written(d->log, &a);
-    d->log->is_appending = rc != RW_OK;
+    d->log->write.is_appending = rc != RW_OK;
     return rc;
 }
 
 void rw_log_direct_undo(struct rw_log_direct *d)
 {
     (void)rw_gather_cut_off(d->log, segment_of(d));
-    d->log->is_appending = false;
+    d->log->write.is_appending = false;
 }

@@ -17,7 +17,6 @@
  * holds.
  */
 #define RESERVE_STEP_MIN (UINT64_C(1) << 20)
-#define RESERVE_STEP_MAX (UINT64_C(32) << 20)
 #define RESERVE_SHARE    8
 
 const struct rw_batch *rw_gather_producer(const struct rw_gather *g, int64_t producer_id)
@@ -42,14 +41,14 @@ static uint64_t reserve_step(const struct rw_log *log, const struct rw_segment *
 {
     uint64_t step = log->config.preallocate ? s->size : s->size / RESERVE_SHARE;
     if (step < RESERVE_STEP_MIN)
-        return log->config.preallocate ? RESERVE_STEP_MIN : 0;
-    return step > RESERVE_STEP_MAX ? RESERVE_STEP_MAX : step;
+        step = log->config.preallocate ? RESERVE_STEP_MIN : 0;
+    return step > log->write.reserve_max ? log->write.reserve_max : step;
 }
 
 void rw_gather_reserve(struct rw_log *log, struct rw_segment *s, size_t n)
 {
     uint64_t step = reserve_step(log, s);
-    if (!step || log->reserve_refused || s->size + n <= s->reserved)
+    if (!step || s->size + n <= s->reserved)
         return;
     uint64_t to = s->size + n + step;
     /* Only what a full segment is sure to use: a roll has to free the rest, and waits for the disk
@@ -64,7 +63,7 @@ void rw_gather_reserve(struct rw_log *log, struct rw_segment *s, size_t n)
     if (rc == RW_OK)
         s->reserved = to;
     else if (rc == RW_E_UNSUPPORTED)
-        log->reserve_refused = true;
+        log->write.reserve_max = 0;
     /* RW_E_FULL and the like: the write itself will say whether there is room. */
 }
 
@@ -107,7 +106,7 @@ int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s)
     if (!rc && has_arrived)
         rc = s->file->ops->sync_full(s->file);
     if (rc)
-        rw_log_fail(log, rc, "cutting off a torn append", atomic_load(&log->end));
+        rw_log_fail(log, rc, "cutting off a torn append", atomic_load(&log->state.end));
     rw_log_lock(log);
     rw_log_give_token(log);
     rw_log_unlock(log);
@@ -117,7 +116,7 @@ int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s)
 int rw_gather_write_failed(struct rw_log *log, struct rw_segment *s, int code)
 {
     if (code != RW_E_FULL)
-        rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->end));
+        rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->state.end));
     if (rw_gather_cut_off(log, s) != RW_OK)
         return RW_E_IO;
     return code == RW_E_FULL ? RW_E_FULL : RW_E_IO;
@@ -182,7 +181,7 @@ static int write_all(struct rw_gather *g, struct rw_segment *s, size_t zeros)
 {
     struct rw_log *log = g->log;
     if (rw_fault_fires(log->env->fault, "log.append.before_write"))
-        return rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->end));
+        return rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->state.end));
     rw_gather_reserve(log, s, g->bytes);
     int rc = write_once(g, s, zeros);
     /* There may be room for what counts. */
@@ -201,7 +200,7 @@ void rw_log_note_producer(struct rw_log *log, const struct rw_batch *batch, cons
     if (rw_batch_is_control(batch))
         rw_log_note_marker(log, batch, bytes, now_ms);
     else
-        rw_producers_add(&log->producers, batch, now_ms);
+        rw_producers_add(&log->write.producers, batch, now_ms);
 }
 
 /* Notes one batch of those that lie behind the end of the active segment, `at` bytes behind it.
@@ -217,9 +216,8 @@ static void index_written_batch(struct rw_log *log, const struct rw_batch *batch
     rw_segment_note(s, batch, s->size + at, log->config.index_interval_bytes);
     const struct rw_entry entry = rw_entry_of(batch, s->size + at);
     rw_batch_index_add(&s->batches, &entry);
-    rw_log_remember_last(log, s->size + at, batch->crc);
     rw_tail_add(log, batch, bytes, s->size + at);
-    rw_epochs_assign(&log->epochs, batch->leader_epoch, batch->base_offset);
+    rw_log_note_epoch(log, batch);
 }
 
 /* Makes the append that lies behind the end of the active segment part of the log. Can not fail. */
@@ -234,9 +232,7 @@ static void publish(struct rw_log *log, const struct rw_gathered *item)
         rw_log_unlock(log);
     }
     index_written_batch(log, &item->last, a->bytes + last_at, last_at, a->args.now_ms);
-    rw_log_active(log)->size += a->n;
-    log->bytes += a->n;
-    atomic_store(&log->end, rw_batch_last_offset(&item->last) + 1);
+    rw_log_publish(log, a->n, rw_batch_last_offset(&item->last) + 1);
     rw_log_unlock(log);
 }
 
@@ -247,9 +243,10 @@ static int store(struct rw_gather *g)
     size_t zeros = 0;
     /* Mostly there is room and nothing due; that can be seen without the mutex, because only the
      * writer takes room away. */
-    if (rw_epochs_room(&log->epochs) < g->batches || rw_zeros_ahead_is_due(log, s, g->bytes)) {
+    if (rw_epochs_room(&log->state.epochs) < g->batches ||
+        rw_zeros_ahead_is_due(log, s, g->bytes)) {
         rw_log_lock(log);
-        int rc = rw_epochs_reserve(&log->epochs, g->batches);
+        int rc = rw_log_reserve_epochs(log, g->batches);
         zeros = rw_zeros_ahead_bytes(log, s, g->bytes);
         rw_log_unlock(log);
         if (rc)

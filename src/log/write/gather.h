@@ -42,7 +42,8 @@ static inline void rw_gather_init(struct rw_gather *g, struct rw_log *log)
 /* The offset that comes next. */
 static inline int64_t rw_gather_end(const struct rw_gather *g)
 {
-    return g->n ? rw_batch_last_offset(&g->items[g->n - 1].last) + 1 : atomic_load(&g->log->end);
+    return g->n ? rw_batch_last_offset(&g->items[g->n - 1].last) + 1
+                : atomic_load(&g->log->state.end);
 }
 
 /* Its last batch of that producer; NULL: none. Only leaders' batches may be in it. */

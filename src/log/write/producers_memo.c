@@ -21,7 +21,7 @@ static bool has_marker(const struct rw_producer *p)
 
 int rw_producers_memo_new(struct rw_log *log, struct rw_producers_memo **ret_memo)
 {
-    const struct rw_producers *ps = &log->producers;
+    const struct rw_producers *ps = &log->write.producers;
     size_t n = 0;
     for (size_t i = 0; i < ps->cap; i++)
         n += has_marker(ps->slots[i]);
@@ -48,9 +48,9 @@ void rw_producers_memo_apply(const struct rw_producers_memo *memo, struct rw_log
 {
     if (rw_log_end(log) != memo->log_end)
         return;
-    log->producers.forgotten_below = memo->forgotten_below;
+    log->write.producers.forgotten_below = memo->forgotten_below;
     for (const struct last_marker *m = memo->markers; m < memo->markers + memo->n; m++) {
-        struct rw_producer *p = rw_producers_find(&log->producers, m->producer_id);
+        struct rw_producer *p = rw_producers_find(&log->write.producers, m->producer_id);
         if (!p)
             continue;
         p->marker_sent_at = m->sent_at;

@@ -52,7 +52,7 @@ static bool is_lacking(const struct rw_producer *p, int64_t now_ms)
 
 static bool anybody_lacks(const struct recall *r)
 {
-    const struct rw_producers *ps = &r->log->producers;
+    const struct rw_producers *ps = &r->log->write.producers;
     for (size_t i = 0; i < ps->cap; i++) {
         if (!is_lacking(ps->slots[i], r->now_ms))
             continue;
@@ -67,7 +67,9 @@ static void note_corruption(struct recall *r, int64_t offset)
 {
     if (!r->log->is_replica || offset < rw_log_start(r->log) || offset >= r->below)
         return;
-    atomic_store(&r->log->is_recall_blocked, r->now_ms == ON_DEMAND);
+    if (r->now_ms == ON_DEMAND)
+        r->log->write.recall = RW_RECALL_BLOCKED;
+    r->log->write.recalled_at = atomic_load(&r->log->state.repairs);
     rw_log_note_damage(r->log, (struct rw_range){offset, offset + 1});
     r->awaits_repair = true;
 }
@@ -80,7 +82,7 @@ static int see_batch(struct recall *r, struct rw_scan *scan)
     const uint8_t *bytes;
     const bool is_wanted =
         b->producer_id >= 0 && !rw_batch_is_control(b) && rw_batch_last_offset(b) < r->below &&
-        is_lacking(rw_producers_find(&r->log->producers, b->producer_id), r->now_ms);
+        is_lacking(rw_producers_find(&r->log->write.producers, b->producer_id), r->now_ms);
     int rc = is_wanted || r->now_ms == ON_DEMAND ? rw_scan_check(scan, &bytes) : RW_OK;
     if (rc == RW_E_CORRUPT)
         note_corruption(r, b->base_offset);
@@ -96,7 +98,7 @@ static int see_range(struct recall *r, size_t i, uint64_t from, uint64_t to)
 {
     struct rw_scan scan;
     int rc;
-    rw_log_scan(r->log, r->log->segments[i], from, to, rw_log_segment_end(r->log, i), NULL,
+    rw_log_scan(r->log, r->log->state.segments[i], from, to, rw_log_segment_end(r->log, i), NULL,
                 64u << 10, &scan);
     while ((rc = rw_scan_next(&scan)) == 1 && (rc = see_batch(r, &scan)) == RW_OK)
         ;
@@ -124,23 +126,23 @@ static int see_last(struct recall *r, size_t last, uint64_t to, uint64_t bytes, 
     uint64_t begin = to, left = bytes;
     while (begin < left && i > 0) {
         left -= begin;
-        begin = r->log->segments[--i]->size;
+        begin = r->log->state.segments[--i]->size;
     }
     *ret_all = begin <= left;
-    begin = begin > left ? batch_before(r->log, r->log->segments[i], begin - left) : 0;
+    begin = begin > left ? batch_before(r->log, r->log->state.segments[i], begin - left) : 0;
     /* Of a tiered log, it has the batches that have left the disk. */
-    const int64_t base = r->log->segments[0]->base;
+    const int64_t base = r->log->state.segments[0]->base;
     if (*ret_all && base > 0 && rw_log_read_snapshot(r->log, base, &r->seen) == RW_E_NOMEM)
         return RW_E_NOMEM;
     int rc = RW_OK;
     for (; i <= last && !rc; i++, begin = 0)
-        rc = see_range(r, i, begin, i == last ? to : r->log->segments[i]->size);
+        rc = see_range(r, i, begin, i == last ? to : r->log->state.segments[i]->size);
     return rc;
 }
 
 static void take_over(const struct recall *r)
 {
-    const struct rw_producers *ps = &r->log->producers;
+    const struct rw_producers *ps = &r->log->write.producers;
     for (size_t i = 0; i < ps->cap; i++) {
         struct rw_producer *p = ps->slots[i];
         if (!is_lacking(p, r->now_ms))
@@ -159,11 +161,10 @@ static int recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
 {
     struct recall r = {.log = log, .below = below, .now_ms = now_ms};
     size_t last = rw_log_segment_at(log, below);
-    struct rw_segment *s = log->segments[last];
+    struct rw_segment *s = log->state.segments[last];
     struct rw_locate at = {.at = 0};
     bool all = false;
-    log->has_recalled_all = false;
-    atomic_store(&log->is_recall_blocked, false);
+    log->write.recall = RW_RECALL_PARTIAL;
     rw_producers_init(&r.seen);
     if (!anybody_lacks(&r))
         return RW_OK;
@@ -190,10 +191,13 @@ int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now_ms)
 
 bool rw_log_recall_late(struct rw_log *log, int64_t producer_id)
 {
-    if (log->has_recalled_all ||
-        !is_lacking(rw_producers_find(&log->producers, producer_id), ON_DEMAND))
+    if (log->write.recall == RW_RECALL_COMPLETE ||
+        !is_lacking(rw_producers_find(&log->write.producers, producer_id), ON_DEMAND))
         return false;
-    if (!atomic_load(&log->is_recall_blocked) || !rw_log_is_damaged(log))
-        log->has_recalled_all = recall_batches(log, rw_log_end(log), ON_DEMAND) == RW_OK;
+    const bool is_blocked = log->write.recall == RW_RECALL_BLOCKED &&
+                            log->write.recalled_at == atomic_load(&log->state.repairs) &&
+                            rw_log_is_damaged(log);
+    if (!is_blocked && recall_batches(log, rw_log_end(log), ON_DEMAND) == RW_OK)
+        log->write.recall = RW_RECALL_COMPLETE;
     return true;
 }

@@ -39,8 +39,8 @@ static int drop_snapshot(void *arg, const char *name)
         (offset >= q->keep_from && offset < q->keep_to))
         return RW_OK;
     int rc = rw_path_join(&path, q->log->dir, name, NULL);
-    if (q->log->snapshot_at == offset)
-        q->log->snapshot_at = -1;
+    if (q->log->write.snapshot_at == offset)
+        q->log->write.snapshot_at = -1;
     q->dropped_above |= offset >= q->keep_to;
     return rc ? rc : rw_file_remove(q->log->env, path.s);
 }
@@ -59,7 +59,7 @@ int rw_log_drop_snapshots(struct rw_log *log, int64_t keep_from, int64_t keep_to
 static int load_snapshot(struct rw_log *log, int64_t *ret_from)
 {
     struct rw_vfs *vfs = log->env->vfs;
-    struct search q = {.log = log, .below = atomic_load(&log->end) + 1};
+    struct search q = {.log = log, .below = atomic_load(&log->state.end) + 1};
     struct rw_buf bytes;
     rw_buf_init(&bytes);
     int rc;
@@ -74,7 +74,7 @@ static int load_snapshot(struct rw_log *log, int64_t *ret_from)
         if (!rc)
             rc = rw_file_load(log->env, path.s, &bytes);
         if (!rc)
-            rc = rw_producers_snapshot_decode(&log->producers, rw_slice(bytes.p, bytes.n));
+            rc = rw_producers_snapshot_decode(&log->write.producers, rw_slice(bytes.p, bytes.n));
         if (rc == RW_OK || rc == RW_E_NOMEM || rc == RW_E_IO)
             break;
         rw_diag(log->env->diag, RW_WARN, "log", "a producer snapshot is not usable",
@@ -85,7 +85,7 @@ static int load_snapshot(struct rw_log *log, int64_t *ret_from)
         q.below = q.best;
     }
     rw_buf_deinit(&bytes);
-    log->snapshot_at = rc ? -1 : q.best;
+    log->write.snapshot_at = rc ? -1 : q.best;
     *ret_from = q.best;
     return rc;
 }
@@ -122,9 +122,9 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, struct replay 
         return rc;
     if (b->producer_id < 0 || rw_batch_last_offset(b) < r->producers_from)
         return RW_OK;
-    rc = rw_producers_reserve(&log->producers, b->producer_id);
+    rc = rw_producers_reserve(&log->write.producers, b->producer_id);
     if (!rc && is_corrupt) {
-        rw_producers_add_corrupt(&log->producers, b, r->now_ms);
+        rw_producers_add_corrupt(&log->write.producers, b, r->now_ms);
         return RW_OK;
     }
     const uint8_t *body = NULL;
@@ -134,8 +134,8 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, struct replay 
         if (rc == RW_E_SHORT)
             return RW_OK;
         if (!rc)
-            rc = rw_log_reserve_markers(log, log->segments[rw_log_segment_at(log, b->base_offset)],
-                                        1);
+            rc = rw_log_reserve_markers(
+                log, log->state.segments[rw_log_segment_at(log, b->base_offset)], 1);
     }
     if (!rc)
         rw_log_note_producer(log, b, body, r->now_ms);
@@ -149,8 +149,8 @@ static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct re
     const uint8_t *body;
     const int64_t last = rw_batch_last_offset(&scan->batch);
     const struct rw_range first = {scan->batch.base_offset, scan->batch.base_offset + 1};
-    if ((!log->is_served && scan->batch.producer_id < 0) || last < r->producers_from ||
-        (first.from >= atomic_load(&log->durable) && !rw_log_has_damage_in(log, first)))
+    if ((!rw_log_is_served(log) && scan->batch.producer_id < 0) || last < r->producers_from ||
+        (first.from >= atomic_load(&log->state.durable) && !rw_log_has_damage_in(log, first)))
         return RW_OK;
     const int rc = rw_scan_check(scan, &body);
     if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
@@ -173,7 +173,7 @@ static int skip_batch(struct rw_log *log, struct rw_scan *scan, struct replay *r
 
 static int replay_segment(struct rw_log *log, size_t i, int64_t from, struct replay *r)
 {
-    struct rw_segment *s = log->segments[i];
+    struct rw_segment *s = log->state.segments[i];
     int64_t end = rw_log_segment_end(log, i);
     struct rw_scan scan;
     struct rw_locate at = {.at = 0};
@@ -213,17 +213,17 @@ static int replay_from(struct rw_log *log, int64_t from, struct replay *r)
 {
     int rc = rw_log_forget_aborted(log, r->producers_from, &r->indexed);
     r->markers_from = r->producers_from;
-    if (from < atomic_load(&log->end))
-        for (size_t i = rw_log_segment_at(log, from); i < log->segments_n && !rc; i++)
+    if (from < atomic_load(&log->state.end))
+        for (size_t i = rw_log_segment_at(log, from); i < log->state.segments_n && !rc; i++)
             rc = replay_segment(log, i, from, r);
     if (!rc)
-        rc = skip_markers_below(log, r, atomic_load(&log->end));
+        rc = skip_markers_below(log, r, atomic_load(&log->state.end));
     rw_txn_index_deinit(&r->indexed);
     if (rc)
         return rc;
-    const int64_t first = rw_max(r->producers_from, atomic_load(&log->start));
-    const struct rw_range *passed = rw_ranges_from(&log->manifest.damage, first);
-    if (passed && log->manifest_file.is_kept)
+    const int64_t first = rw_max(r->producers_from, atomic_load(&log->state.start));
+    const struct rw_range *passed = rw_ranges_from(&log->state.manifest.damage, first);
+    if (passed && rw_log_keeps_manifest(log))
         rw_log_note_unread_producers(log, rw_max(passed->from, first));
     rc = rw_log_save_aborted(log);
     if (rc) /* a full disk must not keep the log closed; the next snapshot tries again */
@@ -235,21 +235,21 @@ static int replay_from(struct rw_log *log, int64_t from, struct replay *r)
 /* Reads the whole log: a transaction may have begun many segments before its marker. */
 static int rebuild_txn_indexes(struct rw_log *log)
 {
-    struct replay r = {.producers_from = log->segments[0]->base};
+    struct replay r = {.producers_from = log->state.segments[0]->base};
     rw_diag(log->env->diag, RW_WARN, "log", "rebuilding the transaction indexes",
             rw_kv_str("dir", log->dir));
-    rw_producers_clear(&log->producers);
+    rw_producers_clear(&log->write.producers);
     return replay_from(log, r.producers_from, &r);
 }
 
 int rw_log_load_producers(struct rw_log *log, const struct rw_resume_point *point)
 {
     int64_t from;
-    rw_producers_clear(&log->producers);
-    log->producers_loaded_at = atomic_load(&log->end);
+    rw_producers_clear(&log->write.producers);
+    log->write.producers_loaded_at = atomic_load(&log->state.end);
     int rc = load_snapshot(log, &from);
-    const bool resumes =
-        !rc && point->offset > 0 && point->offset > from && point->base >= log->segments[0]->base;
+    const bool resumes = !rc && point->offset > 0 && point->offset > from &&
+                         point->base >= log->state.segments[0]->base;
     if (resumes) {
         from = point->offset;
         rc = rw_resume_state(log, point);
@@ -259,19 +259,23 @@ int rw_log_load_producers(struct rw_log *log, const struct rw_resume_point *poin
         if (!rc)
             rc = load_snapshot(log, &from);
     }
-    int64_t base = log->segments[0]->base;
-    log->has_lost_producers = from < base && base > 0;
-    log->awaits_producers = false;
+    int64_t base = log->state.segments[0]->base;
+    log->write.earlier = from < base && base > 0 ? RW_PRODUCERS_LOST : RW_PRODUCERS_KNOWN;
     if (from < base) {
         /* Batches between the snapshot and the first segment are gone. With that hole the state
          * would refuse what follows; a producer that is not known is let in. */
-        rw_producers_clear(&log->producers);
+        rw_producers_clear(&log->write.producers);
         from = base;
     }
     /* "now": when a producer was last heard of is not in the log; this never forgets one too
      * early. */
     struct replay r = {.producers_from = from, .now_ms = rw_wall_ms(log->env->clock)};
-    if (!rc && from > base && from == log->snapshot_at)
+    if (!rc && from > base && from == log->write.snapshot_at)
         rc = rw_log_recall_batches(log, from, r.now_ms);
     return rc ? rc : replay_from(log, from, &r);
+}
+
+void rw_log_expire_producers(struct rw_log *log, int64_t now_ms)
+{
+    rw_producers_expire(&log->write.producers, now_ms, log->config.producer_expiry_ms);
 }

@@ -5,6 +5,7 @@
 #include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/write/write.h"
+#include "base/assert.h"
 
 int rw_log_read_snapshot(const struct rw_log *log, int64_t offset, struct rw_producers *ps)
 {
@@ -30,7 +31,7 @@ int rw_log_read_snapshot(const struct rw_log *log, int64_t offset, struct rw_pro
 
 bool rw_log_knows_producers_at(const struct rw_log *log, int64_t offset)
 {
-    return offset <= log->manifest.replay_from;
+    return offset <= log->state.manifest.replay_from;
 }
 
 static uint8_t batches_below(const struct rw_producer *p, int64_t offset)
@@ -86,7 +87,7 @@ static int add_aborted(struct rw_producers *ps, const struct rw_txn_index *abort
 static int encode_producers_at(const struct rw_log *log, int64_t offset, struct rw_buf *out,
                                bool *ret_has_file)
 {
-    const struct rw_producers *now = &log->producers;
+    const struct rw_producers *now = &log->write.producers;
     struct rw_producers ps;
     int rc = RW_OK;
     rw_producers_init(&ps);
@@ -94,8 +95,8 @@ static int encode_producers_at(const struct rw_log *log, int64_t offset, struct 
     for (size_t i = 0; i < now->cap && !rc; i++)
         if (now->slots[i] && now->slots[i]->epoch != RW_NO_PRODUCER_EPOCH)
             rc = add_producer(&ps, now->slots[i], offset);
-    for (size_t i = rw_log_segment_at(log, offset); i < log->segments_n && !rc; i++)
-        rc = add_aborted(&ps, &log->segments[i]->aborted, offset);
+    for (size_t i = rw_log_segment_at(log, offset); i < log->state.segments_n && !rc; i++)
+        rc = add_aborted(&ps, &log->state.segments[i]->aborted, offset);
     if (!rc)
         rw_producers_snapshot_encode_all(&ps, out);
     rw_producers_deinit(&ps);
@@ -105,51 +106,52 @@ static int encode_producers_at(const struct rw_log *log, int64_t offset, struct 
 /* After an open every producer seems to have been heard of just now, so the records' age counts. */
 static bool may_repeat_below(struct rw_log *log, size_t i, int64_t now_ms)
 {
-    const struct rw_producers *ps = &log->producers;
+    const struct rw_producers *ps = &log->write.producers;
     const int64_t since_ms = now_ms - RW_PRODUCERS_SILENT_MS;
-    if (rw_log_newest_ms(log, log->segments[i - 1]) < since_ms)
+    if (rw_log_newest_ms(log, log->state.segments[i - 1]) < since_ms)
         return false;
     for (size_t k = 0; k < ps->cap; k++)
         if (ps->slots[k] && ps->slots[k]->last_seen_ms >= since_ms &&
-            batches_below(ps->slots[k], log->segments[i]->base) > 0)
+            batches_below(ps->slots[k], log->state.segments[i]->base) > 0)
             return true;
     return false;
 }
 
 bool rw_log_keep_producers(struct rw_log *log, size_t i, int64_t now_ms)
 {
-    const int64_t base = log->segments[i]->base;
+    const int64_t base = log->state.segments[i]->base;
     struct rw_buf bytes = {0};
     struct rw_path path;
     bool has_file;
-    if (log->awaits_producers)
+    if (log->write.earlier == RW_PRODUCERS_AWAITED)
         return false;
     int rc = encode_producers_at(log, base, &bytes, &has_file);
     /* What a roll has left undone on a full disk: a crash may bring the segments back. */
     for (size_t k = 0; k < i && !rc; k++)
-        if (log->segments[k]->aborted_unsaved)
-            rc = rw_log_save_aborted_of(log, log->segments[k]);
+        if (log->state.segments[k]->aborted_unsaved)
+            rc = rw_log_save_aborted_of(log, log->state.segments[k]);
     if (!rc)
         rc = rw_path_of(&path, log->dir, base, RW_SUFFIX_SNAPSHOT, NULL);
     if (!rc)
         rc = rw_file_replace(log->env, path.s, bytes.p, bytes.n, false);
     rw_buf_deinit(&bytes);
     if (!rc) /* or a close would write a poorer one over it */
-        log->snapshot_at = rw_max(log->snapshot_at, base);
+        log->write.snapshot_at = rw_max(log->write.snapshot_at, base);
     const bool may_go = !rc || has_file || i == 0 || !may_repeat_below(log, i, now_ms);
-    log->has_lost_producers &= !may_go;
+    if (may_go)
+        log->write.earlier = RW_PRODUCERS_KNOWN;
     return may_go;
 }
 
 int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
                           int64_t *ret_offset)
 {
-    const int64_t at =
-        rw_max(log->segments[rw_log_segment_at(log, offset)]->base, atomic_load(&log->start));
+    const int64_t at = rw_max(log->state.segments[rw_log_segment_at(log, offset)]->base,
+                              atomic_load(&log->state.start));
     bool has_file;
     int rc = RW_OK;
     /* A replica that gets no snapshot reads the producers from the bucket. */
-    if (!log->awaits_producers && rw_log_knows_producers_at(log, at))
+    if (log->write.earlier != RW_PRODUCERS_AWAITED && rw_log_knows_producers_at(log, at))
         rc = encode_producers_at(log, at, snapshot, &has_file);
     if (!rc)
         *ret_offset = at;
@@ -160,12 +162,13 @@ int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *sna
 
 bool rw_log_has_lost_producers(const struct rw_log *log)
 {
-    return log->has_lost_producers;
+    return log->write.earlier != RW_PRODUCERS_KNOWN;
 }
 
 void rw_log_await_producers(struct rw_log *log, bool awaits)
 {
-    log->awaits_producers = awaits;
+    RW_ASSERT(rw_log_has_lost_producers(log));
+    log->write.earlier = awaits ? RW_PRODUCERS_AWAITED : RW_PRODUCERS_LOST;
 }
 
 /* Its transactions need nothing: those that began in the bucket have ended. */
@@ -192,10 +195,10 @@ int rw_log_take_producers(struct rw_log *log, const struct rw_producers *earlier
     int rc = RW_OK;
     for (size_t i = 0; i < earlier->cap && !rc; i++)
         if (earlier->slots[i])
-            rc = prepend_batches(&log->producers, earlier->slots[i]);
+            rc = prepend_batches(&log->write.producers, earlier->slots[i]);
     if (rc)
         return rc;
-    log->awaits_producers = false;
+    log->write.earlier = RW_PRODUCERS_LOST;
     (void)rw_log_keep_producers(log, 0, 0); /* without the file, the next open asks again */
     return RW_OK;
 }

@@ -22,18 +22,18 @@ enum {
 
 bool rw_resume_is_due(const struct rw_log *log)
 {
-    const struct rw_resume_point *last = &log->resume.noted;
+    const struct rw_resume_point *last = &log->write.resume.noted;
     const struct rw_segment *s = rw_log_active(log);
     const uint64_t grown = s->size - (s->base == last->base ? last->position : 0);
     return last->offset == 0 &&
            (grown >= GROWTH_BYTES || grown >= (uint64_t)log->config.segment_bytes / POINTS_LEAST) &&
-           grown >= s->size / POINTS_MOST && grown >= log->resume.file_bytes * FILE_SHARE;
+           grown >= s->size / POINTS_MOST && grown >= log->write.resume.file_bytes * FILE_SHARE;
 }
 
 static void forget_noted(struct rw_log *log)
 {
-    rw_buf_deinit(&log->resume.noted.file);
-    log->resume.noted.offset = 0;
+    rw_buf_deinit(&log->write.resume.noted.file);
+    log->write.resume.noted.offset = 0;
 }
 
 /* A point has the aborted transactions of its own segment only. */
@@ -41,8 +41,8 @@ static bool are_aborts_known(struct rw_log *log)
 {
     rw_log_lock(log);
     bool known = !rw_log_has_lost_aborts(log, INT64_MAX);
-    for (size_t i = 0; i + 1 < log->segments_n; i++)
-        known &= !log->segments[i]->aborted_unsaved;
+    for (size_t i = 0; i + 1 < log->state.segments_n; i++)
+        known &= !log->state.segments[i]->aborted_unsaved;
     rw_log_unlock(log);
     return known;
 }
@@ -50,27 +50,28 @@ static bool are_aborts_known(struct rw_log *log)
 void rw_resume_note(struct rw_log *log)
 {
     struct rw_segment *s = rw_log_active(log);
-    struct rw_resume_point *p = &log->resume.noted;
+    struct rw_resume_point *p = &log->write.resume.noted;
     p->base = s->base;
     p->position = (uint32_t)s->size;
-    if (rw_log_has_unread_producers(log) || log->awaits_producers || !are_aborts_known(log))
+    if (rw_log_has_unread_producers(log) || log->write.earlier == RW_PRODUCERS_AWAITED ||
+        !are_aborts_known(log))
         return;
     rw_log_spill(log, s, true);
     rw_log_lock(log);
     p->max_timestamp = s->max_timestamp;
     p->max_timestamp_offset = s->max_timestamp_offset;
     rw_log_unlock(log);
-    p->offset = atomic_load(&log->end);
-    rw_resume_encode_state(&s->aborted, &log->producers, p);
-    log->resume.file_bytes = p->file.n;
+    p->offset = atomic_load(&log->state.end);
+    rw_resume_encode_state(&s->aborted, &log->write.producers, p);
+    log->write.resume.file_bytes = p->file.n;
     if (p->file.failed)
         forget_noted(log);
 }
 
 bool rw_resume_is_ready(const struct rw_log *log)
 {
-    const int64_t offset = log->resume.noted.offset;
-    return offset > 0 && atomic_load(&log->durable) >= offset &&
+    const int64_t offset = log->write.resume.noted.offset;
+    return offset > 0 && atomic_load(&log->state.durable) >= offset &&
            rw_log_recovery_point(log) >= offset;
 }
 
@@ -105,7 +106,7 @@ static int write_file(struct rw_log *log, const struct rw_buf *bytes)
         rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
     if (rc)
         return rc;
-    log->resume.has_file = true;
+    log->write.resume.has_file = true;
     rc = rw_file_write_at(f, 0, bytes->p, bytes->n);
     rw_file_close(f);
     return rc;
@@ -113,7 +114,7 @@ static int write_file(struct rw_log *log, const struct rw_buf *bytes)
 
 int rw_resume_store(struct rw_log *log)
 {
-    struct rw_resume_point *p = &log->resume.noted;
+    struct rw_resume_point *p = &log->write.resume.noted;
     int rc = name_last_batch(log, p);
     if (!rc) {
         rw_resume_encode_head(p);
@@ -144,25 +145,30 @@ static bool is_true(const struct rw_log *log, const struct rw_resume_point *p)
            b.leader_epoch == p->last_epoch && rw_batch_last_offset(&b) == p->offset - 1;
 }
 
+void rw_resume_note_file(struct rw_log *log)
+{
+    log->write.resume.has_file = true;
+}
+
 int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *ret_point)
 {
     struct rw_resume_point *p = ret_point;
     struct rw_path path;
     *p = (struct rw_resume_point){0};
     forget_noted(log);
-    log->resume.noted = *p;
-    if (!log->resume.has_file)
+    log->write.resume.noted = *p;
+    if (!log->write.resume.has_file)
         return RW_OK;
     if (rw_path_join(&path, log->dir, RW_RESUME_NAME, NULL) == RW_OK &&
         rw_file_load(log->env, path.s, &p->file) == RW_OK && rw_resume_decode(p) &&
         p->offset <= limit && is_true(log, p)) {
-        log->resume.noted.base = p->base;
-        log->resume.noted.position = p->position;
+        log->write.resume.noted.base = p->base;
+        log->write.resume.noted.position = p->position;
         return RW_OK;
     }
     p->offset = 0;
     const int rc = rw_file_remove_in(log->env, log->dir, RW_RESUME_NAME);
-    log->resume.has_file = rc != RW_OK;
+    log->write.resume.has_file = rc != RW_OK;
     return rc;
 }
 
@@ -244,12 +250,12 @@ uint64_t rw_resume_indexes(struct rw_log *log, struct rw_segment *s,
 int rw_resume_state(struct rw_log *log, const struct rw_resume_point *p)
 {
     struct rw_txn_index aborted = {0};
-    int rc = rw_resume_decode_producers(p, &log->producers);
+    int rc = rw_resume_decode_producers(p, &log->write.producers);
     if (!rc)
         rc = rw_txn_index_decode(&aborted, p->aborted);
     if (!rc) {
         rw_log_lock(log);
-        struct rw_segment *s = log->segments[rw_log_segment_at(log, p->base)];
+        struct rw_segment *s = log->state.segments[rw_log_segment_at(log, p->base)];
         const struct rw_txn_index old = s->aborted;
         s->aborted_unsaved |= old.n != aborted.n;
         s->aborted_lost_from = INT64_MAX;

@@ -45,19 +45,19 @@ bool rw_log_has_room(const struct rw_log *log, uint64_t n)
 int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable)
 {
     int rc = rw_log_save_aborted(log); /* the next open looks for no aborts below a snapshot */
-    if (rc || log->snapshot_at == offset || log->awaits_producers)
+    if (rc || log->write.snapshot_at == offset || log->write.earlier == RW_PRODUCERS_AWAITED)
         return rc;
     struct rw_path path;
     rc = rw_path_of(&path, log->dir, offset, RW_SUFFIX_SNAPSHOT, NULL);
     if (rc)
         return rc;
-    rw_buf_clear(&log->text);
-    rw_producers_snapshot_encode(&log->producers, &log->text);
-    if (log->text.failed)
+    rw_buf_clear(&log->write.text);
+    rw_producers_snapshot_encode(&log->write.producers, &log->write.text);
+    if (log->write.text.failed)
         return RW_E_NOMEM;
-    rc = rw_file_replace(log->env, path.s, log->text.p, log->text.n, durable);
+    rc = rw_file_replace(log->env, path.s, log->write.text.p, log->write.text.n, durable);
     if (!rc)
-        log->snapshot_at = offset;
+        log->write.snapshot_at = offset;
     return rc;
 }
 
@@ -72,20 +72,20 @@ static bool is_flushed(struct rw_log *log, const struct rw_segment *s)
 /* The metadata log is not served, but like the coordinators' it keeps a reserve. */
 static bool is_brokers(const struct rw_log *log)
 {
-    return log->is_served || log->config.keep_reserved;
+    return rw_log_is_served(log) || log->config.keep_reserved;
 }
 
 /* A writer that never flushes would keep every file open. */
 static int sync_oldest_files(struct rw_log *log)
 {
-    if (!rw_file_cache_wants_sync(log->files))
+    if (!rw_file_cache_wants_sync(log->files.cache))
         return RW_OK;
     rw_log_lock(log);
     rw_log_take_token(log);
     rw_log_unlock(log);
-    int rc = rw_file_cache_sync_excess(log->files);
+    int rc = rw_file_cache_sync_excess(log->files.cache);
     if (rc)
-        rc = rw_log_fail(log, rc, "syncing a sealed segment", atomic_load(&log->durable));
+        rc = rw_log_fail(log, rc, "syncing a sealed segment", atomic_load(&log->state.durable));
     rw_log_lock(log);
     rw_log_give_token(log);
     rw_log_unlock(log);
@@ -94,11 +94,11 @@ static int sync_oldest_files(struct rw_log *log)
 
 static int try_roll(struct rw_log *log, int64_t base, struct rw_segment *spare)
 {
-    RW_ASSERT(base >= atomic_load(&log->end));
+    RW_ASSERT(base >= atomic_load(&log->state.end));
     struct rw_segment *old = rw_log_active(log), *fresh = spare;
     if (base == old->base)
         return RW_OK;
-    if (log->is_appending)
+    if (log->write.is_appending)
         return RW_E_AGAIN;
     rw_tail_drop(log);
     int rc = is_brokers(log) ? RW_OK : sync_oldest_files(log);
@@ -115,13 +115,13 @@ static int try_roll(struct rw_log *log, int64_t base, struct rw_segment *spare)
      * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
      * in any case, since it rolls on an event loop. But if a truncation has left the end in a gap,
      * no flush is due, and only the closing entry tells that gap from a loss. */
-    const bool ends_in_gap =
-        !log->contiguous && rw_entry_end_offset(&old->batches.last) < atomic_load(&log->end);
+    const bool ends_in_gap = !log->state.contiguous &&
+                             rw_entry_end_offset(&old->batches.last) < atomic_load(&log->state.end);
     const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail && !ends_in_gap;
-    const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
+    const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->state.durable) >= base);
     /* Without a manifest, a segment that lacks its batch index passes for old data, and an end that
      * a power failure has cost it for a gap. */
-    const bool needs_names = !is_brokers(log) && !log->contiguous;
+    const bool needs_names = !is_brokers(log) && !log->state.contiguous;
     rc = done || needs_names ? rw_log_sync_directory(log) : RW_OK;
     if (rc)
         return rc;
@@ -141,7 +141,7 @@ static int try_roll(struct rw_log *log, int64_t base, struct rw_segment *spare)
     old->sealed = true;
     if (defers && old->synced == old->size)
         old->synced--;
-    log->dir_changes++;
+    rw_log_note_name_change(log);
     rw_log_push_segment(log, fresh);
     rw_log_unlock(log);
     rw_segment_deactivate(old);
@@ -173,6 +173,15 @@ int rw_log_roll_at(struct rw_log *log, int64_t base)
     return roll_to(log, base, NULL);
 }
 
+int rw_log_roll_before_replay(struct rw_log *log, int64_t base)
+{
+    const int64_t snapshot_at = log->write.snapshot_at;
+    log->write.snapshot_at = base;
+    const int rc = roll_to(log, base, NULL);
+    log->write.snapshot_at = snapshot_at;
+    return rc;
+}
+
 /* Sealing frees the old segment's reserve for anybody to take, so the new one comes first. */
 int rw_log_roll_with_reserve(struct rw_log *log, int64_t base)
 {
@@ -189,11 +198,11 @@ int rw_log_roll_with_reserve(struct rw_log *log, int64_t base)
 
 int rw_log_roll(struct rw_log *log)
 {
-    if (atomic_load(&log->state))
+    if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
     if (log->read_only)
         return RW_E_PERM;
     if (rw_log_active(log)->size == 0)
         return RW_OK;
-    return rw_log_roll_with_reserve(log, atomic_load(&log->end));
+    return rw_log_roll_with_reserve(log, atomic_load(&log->state.end));
 }

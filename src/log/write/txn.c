@@ -7,17 +7,18 @@
 
 const struct rw_producers *rw_log_producers(const struct rw_log *log)
 {
-    return &log->producers;
+    return &log->write.producers;
 }
 
 int rw_log_check_txn(const struct rw_log *log, int64_t producer_id, int16_t epoch, int64_t token)
 {
-    const struct rw_producer *p = rw_producers_find(&log->producers, producer_id);
+    const struct rw_producer *p = rw_producers_find(&log->write.producers, producer_id);
     if (p && epoch < p->epoch)
         return RW_E_FENCED;
     if (p && epoch == p->epoch && p->txn_first_offset >= 0)
         return RW_OK;
-    return token < log->producers_loaded_at || (p && token < p->marker_end) ? RW_E_AGAIN : RW_OK;
+    return token < log->write.producers_loaded_at || (p && token < p->marker_end) ? RW_E_AGAIN
+                                                                                  : RW_OK;
 }
 
 /* ---- markers ---- */
@@ -41,7 +42,7 @@ static int check_marker(const struct rw_producer *p, const struct rw_txn_marker 
 int rw_log_append_marker(struct rw_log *log, const struct rw_txn_marker *marker,
                          int32_t leader_epoch, int64_t now_ms)
 {
-    int rc = check_marker(rw_producers_find(&log->producers, marker->producer_id), marker);
+    int rc = check_marker(rw_producers_find(&log->write.producers, marker->producer_id), marker);
     if (rc)
         return rc;
     struct rw_builder b;
@@ -61,7 +62,8 @@ int rw_log_append_marker(struct rw_log *log, const struct rw_txn_marker *marker,
     if (!rc)
         rc = rw_log_append(log, (uint8_t *)(uintptr_t)batch.p, batch.n, &args, &info);
     rw_builder_deinit(&b);
-    struct rw_producer *p = rc ? NULL : rw_producers_find(&log->producers, marker->producer_id);
+    struct rw_producer *p =
+        rc ? NULL : rw_producers_find(&log->write.producers, marker->producer_id);
     if (p && marker->sent_at > p->marker_sent_at)
         p->marker_sent_at = marker->sent_at;
     return rc;
@@ -80,8 +82,8 @@ int16_t rw_log_control_type(struct rw_log *log, const struct rw_batch *batch, co
 {
     struct rw_record record;
     int16_t type;
-    if (rw_records_open(&log->scratch, bytes, rw_batch_size(batch)) ||
-        rw_records_next(&log->scratch, &record) != 1 ||
+    if (rw_records_open(&log->write.scratch, bytes, rw_batch_size(batch)) ||
+        rw_records_next(&log->write.scratch, &record) != 1 ||
         rw_control_type(&record, &type, ret_coordinator_epoch))
         return -1;
     return type;
@@ -89,11 +91,11 @@ int16_t rw_log_control_type(struct rw_log *log, const struct rw_batch *batch, co
 
 void rw_log_note_abort(struct rw_log *log, const struct rw_batch *marker, int64_t first_offset)
 {
-    const int64_t still_open = rw_producers_first_txn(&log->producers);
+    const int64_t still_open = rw_producers_first_txn(&log->write.producers);
     const struct rw_aborted_txn txn = {marker->producer_id, first_offset, marker->base_offset,
                                        still_open < 0 ? marker->base_offset + 1 : still_open};
     rw_log_lock(log);
-    struct rw_segment *s = log->segments[rw_log_segment_at(log, marker->base_offset)];
+    struct rw_segment *s = log->state.segments[rw_log_segment_at(log, marker->base_offset)];
     int rc = first_offset < 0 ? RW_OK : rw_txn_index_add(&s->aborted, &txn);
     RW_ASSERT(rc == RW_OK);
     s->aborted_unsaved = true; /* even without an entry: a missing file would look lost */
@@ -107,7 +109,8 @@ void rw_log_note_marker(struct rw_log *log, const struct rw_batch *batch, const 
     int16_t type = rw_log_control_type(log, batch, bytes, &coordinator_epoch);
     if (type != RW_CONTROL_ABORT && type != RW_CONTROL_COMMIT)
         return;
-    int64_t first_offset = rw_producers_end_txn(&log->producers, batch, coordinator_epoch, now_ms);
+    int64_t first_offset =
+        rw_producers_end_txn(&log->write.producers, batch, coordinator_epoch, now_ms);
     if (type == RW_CONTROL_ABORT)
         rw_log_note_abort(log, batch, first_offset);
 }
@@ -116,8 +119,8 @@ void rw_log_note_marker(struct rw_log *log, const struct rw_batch *batch, const 
 
 bool rw_log_has_lost_aborts(const struct rw_log *log, int64_t below)
 {
-    for (size_t i = 0; i < log->segments_n; i++)
-        if (log->segments[i]->aborted_lost_from < below)
+    for (size_t i = 0; i < log->state.segments_n; i++)
+        if (log->state.segments[i]->aborted_lost_from < below)
             return true;
     return false;
 }
@@ -126,8 +129,8 @@ int rw_log_forget_aborted(struct rw_log *log, int64_t from, struct rw_txn_index 
 {
     int rc = RW_OK;
     rw_log_lock(log);
-    for (size_t i = rw_log_segment_at(log, from); i < log->segments_n; i++) {
-        struct rw_segment *s = log->segments[i];
+    for (size_t i = rw_log_segment_at(log, from); i < log->state.segments_n; i++) {
+        struct rw_segment *s = log->state.segments[i];
         size_t kept = rw_txn_index_find(&s->aborted, from);
         for (size_t k = kept; k < s->aborted.n && !rc; k++)
             rc = rw_txn_index_add(forgotten, &s->aborted.at[k]);
@@ -144,9 +147,9 @@ int rw_log_forget_aborted(struct rw_log *log, int64_t from, struct rw_txn_index 
 int rw_log_save_aborted(struct rw_log *log)
 {
     int rc = RW_OK;
-    for (size_t i = 0; i < log->segments_n && !rc; i++)
-        if (log->segments[i]->aborted_unsaved)
-            rc = rw_log_save_aborted_of(log, log->segments[i]);
+    for (size_t i = 0; i < log->state.segments_n && !rc; i++)
+        if (log->state.segments[i]->aborted_unsaved)
+            rc = rw_log_save_aborted_of(log, log->state.segments[i]);
     return rc;
 }
 
@@ -156,13 +159,13 @@ int rw_log_save_aborted(struct rw_log *log)
 static int collect_aborted(const struct rw_log *log, int64_t from, int64_t below,
                            struct rw_txn_index *out)
 {
-    if (!log->segments_n || from < log->segments[0]->base)
+    if (!log->state.segments_n || from < log->state.segments[0]->base)
         return RW_E_RANGE;
-    const int64_t stale_from = rw_max(log->patched.from, log->manifest.replay_from);
-    if (rw_max(from, stale_from) < rw_min(below, log->patched.below))
+    const int64_t stale_from = rw_max(log->state.patched.from, log->state.manifest.replay_from);
+    if (rw_max(from, stale_from) < rw_min(below, log->state.patched.below))
         return RW_E_CORRUPT;
-    for (size_t i = rw_log_segment_at(log, from); i < log->segments_n; i++) {
-        const struct rw_txn_index *x = &log->segments[i]->aborted;
+    for (size_t i = rw_log_segment_at(log, from); i < log->state.segments_n; i++) {
+        const struct rw_txn_index *x = &log->state.segments[i]->aborted;
         for (size_t k = rw_txn_index_find(x, from); k < x->n; k++) {
             if (x->at[k].first_offset < below && rw_txn_index_add(out, &x->at[k]))
                 return RW_E_NOMEM;
@@ -194,8 +197,8 @@ static int64_t range_end(struct rw_log *log, const struct rw_log_range *range)
     size_t i = rw_log_segment_at(log, range->first_offset);
     const int64_t segment_end = rw_log_segment_end(log, i);
     const uint64_t size = s->size;
-    for (; i < log->segments_n && !any_aborted; i++)
-        any_aborted = log->segments[i]->aborted.n > 0;
+    for (; i < log->state.segments_n && !any_aborted; i++)
+        any_aborted = log->state.segments[i]->aborted.n > 0;
     rw_log_unlock(log);
 
     uint8_t header[RW_BATCH_HEADER_SIZE];
@@ -222,5 +225,5 @@ int rw_log_aborted_in(struct rw_log *log, const struct rw_log_range *range, int6
 
 int64_t rw_log_first_txn(const struct rw_log *log)
 {
-    return rw_producers_first_txn(&log->producers);
+    return rw_producers_first_txn(&log->write.producers);
 }

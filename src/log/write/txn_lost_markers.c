@@ -11,18 +11,18 @@
 /* 1: the transaction was open, and is aborted now. Other entries may predate a truncation. */
 static int restore_abort(struct rw_log *log, const struct rw_aborted_txn *txn)
 {
-    const struct rw_producer *p = rw_producers_find(&log->producers, txn->producer_id);
+    const struct rw_producer *p = rw_producers_find(&log->write.producers, txn->producer_id);
     if (!p || p->txn_first_offset != txn->first_offset)
         return 0;
     const struct rw_batch marker = {
         .base_offset = txn->last_offset, .producer_id = p->id, .producer_epoch = p->epoch};
-    const int rc =
-        rw_log_reserve_markers(log, log->segments[rw_log_segment_at(log, txn->last_offset)], 1);
+    const int rc = rw_log_reserve_markers(
+        log, log->state.segments[rw_log_segment_at(log, txn->last_offset)], 1);
     if (rc)
         return rc;
-    rw_log_note_abort(
-        log, &marker,
-        rw_producers_end_txn(&log->producers, &marker, p->coordinator_epoch, p->last_seen_ms));
+    rw_log_note_abort(log, &marker,
+                      rw_producers_end_txn(&log->write.producers, &marker, p->coordinator_epoch,
+                                           p->last_seen_ms));
     return 1;
 }
 
@@ -39,17 +39,17 @@ int rw_log_skip_markers(struct rw_log *log, struct rw_range skipped,
             return restored;
         unknown -= restored;
     }
-    const int64_t first_open = rw_producers_first_txn(&log->producers);
+    const int64_t first_open = rw_producers_first_txn(&log->write.producers);
     if (unknown == 0 || first_open < 0)
         return RW_OK;
-    rw_log_widen_range(log, &log->undecided, (struct rw_range){first_open, skipped.from});
+    rw_log_note_undecided(log, (struct rw_range){first_open, skipped.from});
     return RW_OK;
 }
 
 int64_t rw_log_first_undecided(struct rw_log *log, int64_t from)
 {
     rw_log_lock(log);
-    const struct rw_range undecided = log->undecided;
+    const struct rw_range undecided = log->state.undecided;
     rw_log_unlock(log);
     const int64_t first = rw_max(from, undecided.from);
     return first < undecided.below ? first : INT64_MAX;

@@ -4,6 +4,8 @@
 #include "log/read/read.h"
 #include "log/write/resume.h"
 
+enum { RW_RESERVE_STEP_MAX = 32 << 20 };
+
 /* ---- append.c, gather.c ---- */
 
 /* A replica's checked batches, which lie behind the end of the active segment and fit
@@ -25,6 +27,8 @@ bool rw_log_has_room(const struct rw_log *log, uint64_t n);
 RW_MUST int rw_log_roll_at(struct rw_log *log, int64_t base);
 /* The same, but RW_E_FULL if a log with `keep_reserved` would be left without a reserve. [W] */
 RW_MUST int rw_log_roll_with_reserve(struct rw_log *log, int64_t base);
+/* While opening: the same without a snapshot, because the producers are not loaded yet. */
+RW_MUST int rw_log_roll_before_replay(struct rw_log *log, int64_t base);
 /* Producer snapshot at `offset`, which must be the end. [W] */
 RW_MUST int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable);
 
@@ -32,6 +36,8 @@ RW_MUST int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durab
 
 /* Loads the newest good snapshot and replays the batches after it. The point serves as one. */
 RW_MUST int rw_log_load_producers(struct rw_log *log, const struct rw_resume_point *point);
+/* Forgets those that have been silent for producer.id.expiration.ms. [W] */
+void rw_log_expire_producers(struct rw_log *log, int64_t now_ms);
 /* Removes snapshot files with keep_from <= offset < keep_to turned around: outside of the range. */
 RW_MUST int rw_log_drop_snapshots(struct rw_log *log, int64_t keep_from, int64_t keep_to);
 
@@ -71,6 +77,8 @@ RW_MUST int rw_log_skip_markers(struct rw_log *log, struct rw_range skipped,
 
 /* ---- resume.c ---- */
 
+/* While opening: the directory has the file of a point. */
+void rw_resume_note_file(struct rw_log *log);
 /* Finds the stored point if it is true and not above `limit`, and else removes it for
  * good. The caller frees ret_point->file, also after a failure. [W] */
 RW_MUST int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *ret_point);

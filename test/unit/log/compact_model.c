@@ -106,6 +106,7 @@ void model_write_something(struct model *m)
         model_end_txn(m, producer, model_random(m, 2));
     else
         model_write(m, producer, keys);
+    log_test_check_invariants(m->log);
 }
 
 void model_roll(struct model *m)
@@ -141,6 +142,7 @@ int model_compact(struct model *m)
             m->between_steps(m);
         if (rc == RW_COMPACTION_INSTALL)
             rw_compaction_install(c);
+        log_test_check_invariants(m->log);
     }
     m->stats = *rw_compaction_stats(c);
     rw_compaction_end(c);
@@ -219,6 +221,7 @@ struct view model_check(struct model *m, struct rw_log *log)
     struct rw_records records = {0};
     struct rw_log_verify verify = {0};
     const int64_t end = rw_log_end(log), stable = last_stable(m, end);
+    log_test_check_invariants(log);
     assert_int_equal(rw_log_aborted(log, 0, end, &c.aborted), RW_OK);
     for (int64_t offset = c.dropped_below; offset < end; offset++)
         c.markers_to_come += m->written[offset].fate == MARKER;

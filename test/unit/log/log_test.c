@@ -11,6 +11,7 @@
 #include "log/format/path.h"
 #include "os/os.h"
 #include "sim/disk.h"
+#include "log/invariants.h"
 
 static void init(struct log_test *t)
 {
@@ -62,10 +63,19 @@ int log_test_open(struct log_test *t, bool clean, int64_t recovery_point)
     return rw_log_open(&t->env, t->dir, &t->config, &args, &t->log);
 }
 
+void log_test_check_invariants(const struct rw_log *log)
+{
+    const char *broken = rw_log_check_invariants(log);
+    if (broken)
+        fail_msg("it is not true that %s", broken);
+}
+
 void log_test_close(struct log_test *t, bool clean)
 {
-    if (t->log)
-        assert_int_equal(rw_log_close(t->log, clean), RW_OK);
+    if (!t->log)
+        return;
+    log_test_check_invariants(t->log);
+    assert_int_equal(rw_log_close(t->log, clean), RW_OK);
     t->log = NULL;
 }
 

@@ -38,6 +38,8 @@ void log_test_deinit(struct log_test *t);
 /* Opens t->log; recovery_point as in rw_log_open_args. */
 int log_test_open(struct log_test *t, bool clean, int64_t recovery_point);
 void log_test_close(struct log_test *t, bool clean);
+/* Fails the test with the words of an invariant that does not hold. */
+void log_test_check_invariants(const struct rw_log *log);
 /* Power fails on the simulated disk, and comes back: what is there then follows from the seed. */
 void log_test_power_cut(struct log_test *t, uint64_t seed);
 void log_test_file(const struct log_test *t, const char *name, char *ret_path, size_t size);

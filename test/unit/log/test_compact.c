@@ -224,7 +224,7 @@ static void a_producer_is_known_when_all_its_records_are_gone(void **state)
     model_roll(m);
     assert_int_equal(compact_and_check(m).empty_batches, 1);
     reopen(m, false);
-    assert_int_equal(rw_producers_find(&m->log->producers, 0)->batches[0].last_sequence, 1);
+    assert_int_equal(rw_producers_find(&m->log->write.producers, 0)->batches[0].last_sequence, 1);
     model_wait(m, m->config.producer_expiry_ms + 1);
     assert_int_equal(compact_and_check(m).empty_batches, 0);
 }

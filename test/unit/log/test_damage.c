@@ -97,7 +97,7 @@ static uint64_t write_history(struct model *m)
     model_roll(m);
     model_write(m, 0, "f");
     model_end_txn(m, 0, true);
-    return m->log->segments[0]->size;
+    return m->log->state.segments[0]->size;
 }
 
 static void any_damaged_byte_costs_at_most_its_batch(void **state)

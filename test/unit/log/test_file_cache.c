@@ -145,8 +145,8 @@ static void what_is_held_outlasts_its_files(void **state)
 {
     struct model *m = *state;
     struct rw_log_range range;
-    struct rw_segment *trimmed = m->log->segments[2], *compacted = m->log->segments[10],
-                      *cut = m->log->segments[70];
+    struct rw_segment *trimmed = m->log->state.segments[2], *compacted = m->log->state.segments[10],
+                      *cut = m->log->state.segments[70];
     rw_segment_ref(trimmed);
     rw_segment_ref(compacted);
     rw_segment_ref(cut);

@@ -167,7 +167,7 @@ static int64_t write_segments(struct log_test *t, bool is_compacted, bool is_rep
     t->config.flush_messages = 1;
     t->config.cleanup_compact = is_compacted;
     open_after_crash(t, is_replica);
-    while (t->log->segments_n < SEGMENTS)
+    while (t->log->state.segments_n < SEGMENTS)
         assert_int_equal(log_test_try_append(t, 1), RW_OK);
     return rw_log_end(t->log);
 }
@@ -188,7 +188,7 @@ static void a_missing_segment_is_no_torn_end(void **state)
         struct rw_ranges damage;
         char name[40];
         const int64_t end = write_segments(&t, is_compacted, is_replica);
-        const int64_t lost = t.log->segments[way / 16]->base;
+        const int64_t lost = t.log->state.segments[way / 16]->base;
         assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
         log_test_close(&t, false);
         (void)snprintf(name, sizeof(name), "%020lld.log", (long long)lost);
@@ -216,8 +216,8 @@ static void a_power_cut_after_rolls_leaves_neither_gap_nor_damage(void **state)
         (void)write_segments(&t, seed % 2, false);
         if (seed % 4 > 1) { /* what was sealed before is written again */
             assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
-            assert_int_equal(rw_log_truncate(t.log, t.log->segments[1]->base), RW_OK);
-            while (t.log->segments_n < SEGMENTS)
+            assert_int_equal(rw_log_truncate(t.log, t.log->state.segments[1]->base), RW_OK);
+            while (t.log->state.segments_n < SEGMENTS)
                 assert_int_equal(log_test_try_append(&t, 2), RW_OK);
         }
         log_test_power_cut(&t, seed);

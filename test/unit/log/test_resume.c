@@ -58,15 +58,15 @@ static void describe(struct log_test *t, struct rw_buf *out)
     assert_int_equal(log_test_read_all(t, 0, &records), rw_log_end(log));
     rw_buf_printf(out, "end %lld, open %lld, hole %d\n", (long long)rw_log_end(log),
                   (long long)rw_log_first_txn(log), rw_log_is_damaged(log));
-    for (size_t i = 0; i < log->segments_n; i++) {
-        const struct rw_segment *s = log->segments[i];
+    for (size_t i = 0; i < log->state.segments_n; i++) {
+        const struct rw_segment *s = log->state.segments[i];
         rw_buf_printf(out, "newest %lld\n", (long long)s->max_timestamp);
         for (size_t k = 0; k < s->aborted.n; k++)
             rw_buf_printf(out, "aborted %lld-%lld\n", (long long)s->aborted.at[k].first_offset,
                           (long long)s->aborted.at[k].last_offset);
     }
     for (int64_t id = 0; id < PRODUCERS; id++) {
-        const struct rw_producer *p = rw_producers_find(&log->producers, id);
+        const struct rw_producer *p = rw_producers_find(&log->write.producers, id);
         if (p && p->batches_n)
             rw_buf_printf(out, "producer at %lld\n",
                           (long long)p->batches[p->batches_n - 1].last_offset);
@@ -97,7 +97,7 @@ static bool crash_and_compare(struct log_test *t, uint64_t seed)
     rw_buf_deinit(&whole);
     rw_buf_deinit(&resumed);
     rw_sim_disk_free(copy);
-    return t->log->resume.has_file;
+    return t->log->write.resume.has_file;
 }
 
 static void an_open_from_a_point_equals_a_whole_scan(void **state)
@@ -186,13 +186,13 @@ static void a_point_in_other_batches_is_not_believed(void **state)
     for (int i = 0; i < 10; i++)
         log_test_append(&t, 1, 1000, VALUE_BYTES);
     store_point_at_end(&t);
-    t.log->resume.has_file = false; /* as for a program that does not know it */
+    t.log->write.resume.has_file = false; /* as for a program that does not know it */
     assert_int_equal(rw_log_truncate(t.log, 5), RW_OK);
     for (int i = 0; i < 5; i++)
         log_test_append(&t, 1, 2000, VALUE_BYTES);
     log_test_close(&t, false);
     open_log(&t, true);
-    assert_false(t.log->resume.has_file);
+    assert_false(t.log->write.resume.has_file);
     log_test_deinit(&t);
 }
 

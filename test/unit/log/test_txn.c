@@ -241,6 +241,7 @@ static void random_history(struct rw_random *r)
             disturb(&t, r);
             compare_with_model(t.log, model);
         }
+        log_test_check_invariants(t.log);
     }
     log_test_deinit(&t);
 }
