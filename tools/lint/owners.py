@@ -16,7 +16,7 @@ HANDLE = "src/log/handle.h"
 FLAGS_MAX = 12
 PART = re.compile(r"(?m)^    (struct \w+ \w+; +/\* owner: (\w+)/ \*/)$")
 FLAGS = re.compile(r"(?m)^ +(?:_Atomic |atomic_)?bool ([\w, ]+);")
-COMPILER = ["gcc", "-std=gnu17", "-fsyntax-only", "-Werror=discarded-qualifiers"]
+COMPILER = ["gcc", "-std=gnu17", "-fsyntax-only", "-Werror", "-ftrack-macro-expansion=0"]
 
 
 def foreign_changes(top: str, handle: str, room: str, sources: list[str]) -> Iterator[str]:
