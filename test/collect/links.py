@@ -25,11 +25,13 @@ def give(owner, *paths):
 
 
 def write(path, owner=0):
-    """Its one line is its path."""
+    """Its one line is its path. It gets that name last, or a collector could see it as root's."""
     line = (path + "\n").encode()
-    append(path, gzip.compress(line) if path.endswith(".gz") else line)
-    os.chmod(here(path), 0o600)
-    give(owner, path)
+    append("unfinished", gzip.compress(line) if path.endswith(".gz") else line)
+    os.chmod(here("unfinished"), 0o600)
+    give(owner, "unfinished")
+    os.makedirs(os.path.dirname(here(path)), exist_ok=True)
+    os.rename(here("unfinished"), here(path))
 
 
 def link(path, target, maker):
