@@ -80,13 +80,28 @@ int rollway_write_buffer(struct rollway_log *log)
 
 int rollway_catch_up(struct rollway_log *log)
 {
-    if (!log->options.read_only && !log->options.buffer_bytes)
+    if (log->options.read_only)
+        return rollway_refresh(log);
+    if (!log->options.buffer_bytes)
         return RW_OK;
     rollway_lock_append(log);
-    int rc = log->options.read_only ? rollway_fail_code(log, rollway_refresh(log), "refresh")
-                                    : rollway_write_buffer(log);
+    int rc = rollway_write_buffer(log);
     rollway_unlock_append(log);
     return rc;
+}
+
+int64_t rollway_log_end_offset(const struct rollway_log *log)
+{
+    if (!log)
+        return rollway_fail_null(NULL);
+    if (!log->options.buffer_bytes)
+        return rw_log_end(log->log);
+    /* Locking changes nothing that a caller of a const function could see. */
+    struct rw_sync *sync = log->env->sync;
+    sync->lock(sync, log->append);
+    int64_t end = rollway_end(log);
+    sync->unlock(sync, log->append);
+    return end;
 }
 
 static int take_headers(struct rollway_log *log, const struct rollway_record *r)

@@ -50,6 +50,7 @@ static bool has_same_files(struct rollway_log *log)
 
 int rollway_refresh(struct rollway_log *log)
 {
+    rollway_lock_append(log);
     const bool is_same = has_same_files(log);
     /* Checkpoints are replaced by a rename, but a partition has them in another directory. */
     int rc = is_same && !log->is_partition ? RW_OK : reload_checkpoints(log);
@@ -60,7 +61,15 @@ int rollway_refresh(struct rollway_log *log)
     if (rc)
         log->listed.is_valid = false;
     atomic_store(&log->cuts, 2 * rw_log_rewinds(log->log));
-    return rc;
+    rollway_unlock_append(log);
+    return rollway_fail_code(log, rc, "refresh");
+}
+
+int rollway_log_refresh(struct rollway_log *log)
+{
+    if (!log)
+        return rollway_fail_null(NULL);
+    return log->options.read_only ? rollway_refresh(log) : RW_OK;
 }
 
 static void sleep_for(struct rollway_log *log, int64_t us)
@@ -89,7 +98,7 @@ int rollway_wait_for_writer(struct rollway_log *log, struct rollway_waiter *wait
          * that brought no record, such as a compaction, one poll limits the rate. */
         const bool watches = !was_woken && now < until_us && now - waiter->since_us >= IDLE_US &&
                              rw_os_dir_watch_arm(&waiter->watch, log->dir);
-        const int rc = rollway_catch_up(log);
+        const int rc = rollway_refresh(log);
         const bool has_more = rw_log_end(log->log) > offset;
         if (rc || has_more || now >= until_us)
             return rc ? rc : has_more;

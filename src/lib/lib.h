@@ -130,7 +130,7 @@ RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
  * looked at so many times more, a millisecond apart, before it is believed. */
 enum { ROLLWAY_DOUBTS_MAX = 5 };
 void rollway_pause(struct rollway_log *log);
-/* Read-only: takes in what the writer did, and what he says about the start. `append` is held. */
+/* Read-only: takes in what the writer did, and what he says about the start. Takes `append`. */
 RW_MUST int rollway_refresh(struct rollway_log *log);
 
 /* ---- lock.c ---- */

@@ -9,20 +9,6 @@ int64_t rollway_log_start_offset(const struct rollway_log *log)
     return log ? rw_log_start(log->log) : rollway_fail_null(NULL);
 }
 
-int64_t rollway_log_end_offset(const struct rollway_log *log)
-{
-    if (!log)
-        return rollway_fail_null(NULL);
-    if (!log->options.buffer_bytes)
-        return rw_log_end(log->log);
-    /* Locking changes nothing that a caller of a const function could see. */
-    struct rw_sync *sync = log->env->sync;
-    sync->lock(sync, log->append);
-    int64_t end = rollway_end(log);
-    sync->unlock(sync, log->append);
-    return end;
-}
-
 int64_t rollway_log_durable_offset(const struct rollway_log *log)
 {
     return log ? rw_log_durable(log->log) : rollway_fail_null(NULL);
@@ -38,13 +24,6 @@ uint64_t rollway_log_size(const struct rollway_log *log)
     return log ? rw_log_bytes(log->log) : 0;
 }
 
-int rollway_log_refresh(struct rollway_log *log)
-{
-    if (!log)
-        return rollway_fail_null(NULL);
-    return log->options.read_only ? rollway_catch_up(log) : RW_OK;
-}
-
 int rollway_log_find_intact(struct rollway_log *log, int64_t offset, int64_t *ret_offset)
 {
     if (!log || !ret_offset)
@@ -57,7 +36,7 @@ int rollway_log_find_intact(struct rollway_log *log, int64_t offset, int64_t *re
  * damaged nor there. */
 static int cut_since(struct rollway_log *log, unsigned cuts, bool *ret_cut)
 {
-    int rc = log->options.read_only ? rollway_catch_up(log) : RW_OK;
+    int rc = rollway_log_refresh(log);
     *ret_cut = rollway_cuts(log) != cuts;
     return rc;
 }
