@@ -136,13 +136,25 @@ RW_MUST int rollway_refresh(struct rollway_log *log);
 /* ---- lock.c ---- */
 
 /* Becomes the only writer: of the log, or of the data directory that it is a partition of. */
-RW_MUST int rollway_lock(struct rollway_log *log);
-/* Takes the lock for a handle that was inherited by fork(). `append` is held. */
-RW_MUST int rollway_lock_inherited(struct rollway_log *log);
+RW_MUST int rollway_lock(struct rollway_log *log, int64_t timeout_ms);
+/* Undoes that for a handle that was inherited by fork(), whose data directory stays open. */
+void rollway_unlock_inherited(struct rollway_log *log);
 /* Locks another file, and waits for it up to timeout_ms. */
 RW_MUST int rollway_lock_file(struct rollway_log *log, struct rw_file *file, int64_t timeout_ms);
 /* clean: leaves the mark of a data directory. */
 void rollway_unlock(struct rollway_log *log, bool clean);
+
+/* ---- handle.c ---- */
+
+/* Takes the options and the lock, and recovers the log. A failure's words are for the NULL log. */
+RW_MUST int rollway_handle_open(const char *dir, const struct rollway_log_options *options,
+                                struct rollway_log **ret_log);
+/* Closes and frees it after a failure, whose words go to the NULL log. Returns code. */
+int rollway_handle_abandon(struct rollway_log *log, int code);
+/* log->log is closed already. */
+void rollway_handle_free(struct rollway_log *log);
+/* Takes the lock for a handle that was inherited by fork(). `append` is held. */
+RW_MUST int rollway_lock_inherited(struct rollway_log *log);
 
 /* ---- append.c ---- */
 
@@ -181,11 +193,6 @@ RW_MUST int rollway_check_writable(struct rollway_log *log);
 /* How often the log was truncated; waits while it is. What was read before it changed may be gone,
  * and what looked damaged may have been cut while it was looked at. */
 unsigned rollway_cuts(struct rollway_log *log);
-
-/* ---- retention.c ---- */
-
-/* Checks the options of automatic retention, and adapts the default segment limits to them. */
-RW_MUST int rollway_configure_retention(struct rollway_log *log);
 
 /* ---- reserve.c ---- */
 

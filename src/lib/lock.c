@@ -105,8 +105,12 @@ static bool pause_for_lock(const struct rollway_log *log, int64_t since_us, int6
     return true;
 }
 
-static int wait_for_lock(struct rollway_log *log, int64_t timeout_ms)
+int rollway_lock(struct rollway_log *log, int64_t timeout_ms)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, watch_forks);
+    if (!is_watching_forks)
+        return rollway_fail(log, RW_E_NOMEM, "out of memory");
     const int64_t since_us = rw_mono_us(log->env->clock);
     int rc = try_lock(log);
     while (rc == RW_E_LOCKED && pause_for_lock(log, since_us, timeout_ms)) {
@@ -114,14 +118,6 @@ static int wait_for_lock(struct rollway_log *log, int64_t timeout_ms)
         rc = try_lock(log);
     }
     return rc;
-}
-
-int rollway_lock(struct rollway_log *log)
-{
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, watch_forks);
-    return is_watching_forks ? wait_for_lock(log, log->options.lock_timeout_ms)
-                             : rollway_fail(log, RW_E_NOMEM, "out of memory");
 }
 
 int rollway_lock_file(struct rollway_log *log, struct rw_file *file, int64_t timeout_ms)
@@ -133,34 +129,12 @@ int rollway_lock_file(struct rollway_log *log, struct rw_file *file, int64_t tim
     return rc;
 }
 
-static bool matches_files(const struct rollway_log *log)
+void rollway_unlock_inherited(struct rollway_log *log)
 {
-    const struct rollway_log_options options = {.size = sizeof(options), .read_only = 1};
-    struct rollway_log *now;
-    if (rollway_log_open(log->dir, &options, &now))
-        return false;
-    const bool matches = rw_log_start(now->log) == rw_log_start(log->log) &&
-                         rw_log_end(now->log) == rw_log_end(log->log) &&
-                         rw_log_bytes(now->log) == rw_log_bytes(log->log) &&
-                         rw_log_segments(now->log) == rw_log_segments(log->log);
-    return rollway_log_close(now) == RW_OK && matches;
-}
-
-/* The header forbids a child to use the log, but a program that calls daemon() after opening it
- * does. It may continue if the parent exits and the log has not changed. */
-int rollway_lock_inherited(struct rollway_log *log)
-{
-    enum { PARENT_EXIT_MS = 1000 };
-    if (wait_for_lock(log, PARENT_EXIT_MS) == RW_OK && matches_files(log)) {
-        log->is_inherited = false;
-        return RW_OK;
-    }
     lock_writers();
     rw_list_remove(&log->writer);
     close_lock_file(log);
     unlock_writers();
-    return rollway_fail(log, RW_E_LOCKED, "%s was opened before fork(): open it again in the child",
-                        log->dir);
 }
 
 void rollway_unlock(struct rollway_log *log, bool clean)

@@ -1,30 +1,7 @@
 /* Deletes old records: trimming and retention. log/retain.c decides which segments are deleted. */
 #include "lib/lib.h"
 
-#include "base/order.h"
 #include "log/trimmed.h"
-
-int rollway_configure_retention(struct rollway_log *log)
-{
-    enum { SEGMENTS = 4, SEGMENT_BYTES_MIN = 1024, SEGMENT_MS_MIN = 1000 };
-    const struct rollway_log_options *o = &log->options;
-    struct rw_log_config *c = &log->config;
-    if (o->retention_check_ms < 0 || o->retention_check_ms > INT64_MAX / 2000)
-        return rollway_fail(log, RW_E_INVAL, "options.retention_check_ms is out of range");
-    if (o->read_only)
-        return rollway_fail(log, RW_E_INVAL, "options.retention_check_ms contradicts read_only");
-    if (o->retention_bytes < 0 && o->retention_ms < 0)
-        return rollway_fail(log, RW_E_INVAL,
-                            "options.retention_check_ms requires retention_bytes or retention_ms");
-    /* Only whole segments are deleted, so they must be small compared with the limits. */
-    const int64_t bytes_min = rw_max(c->batch_bytes_max, SEGMENT_BYTES_MIN);
-    if (!o->segment_bytes && o->retention_bytes > 0)
-        c->segment_bytes =
-            rw_min(c->segment_bytes, rw_max(o->retention_bytes / SEGMENTS, bytes_min));
-    if (!o->segment_ms && o->retention_ms > 0)
-        c->segment_ms = rw_min(c->segment_ms, rw_max(o->retention_ms / SEGMENTS, SEGMENT_MS_MIN));
-    return RW_OK;
-}
 
 /* Files are unlinked without a delay: readers hold what they need, and on a full disk the
  * checkpoint needs the space. */

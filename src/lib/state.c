@@ -139,7 +139,7 @@ static int sync_names(struct rollway_log *log)
     return rc == RW_E_PERM ? RW_OK : rc;
 }
 
-/* A mark that does not fit is evidence for recovery, so open.c removes that one afterwards. */
+/* A mark that does not fit is evidence for recovery, so handle.c removes that one afterwards. */
 static int take_mark(struct rollway_log *log, struct rw_log_open_args *args)
 {
     struct rw_close_mark mark = {0};
