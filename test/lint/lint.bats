@@ -206,6 +206,21 @@ objects() {
     fails circles "allows a circle: x/a -> x/b -> x/c -> x/a"
 }
 
+@test "circles: among the files at the top of a folder, only if it is strict" {
+    mkdir -p "$TREE/src/x"
+    echo 'void b(void); void a(void) { b(); }' >"$TREE/src/x/a.c"
+    echo 'void a(void); void b(void) { a(); }' >"$TREE/src/x/b.c"
+    objects x/a.c x/b.c
+    lint circles
+    [ "$status" = 0 ]
+    echo 'strict y x' >>"$TREE/tools/lint/layers.txt"
+    fails circles "x/a.c uses b; x/b.c uses a"
+    echo 'void b(void) {}' >"$TREE/src/x/b.c"
+    objects x/a.c x/b.c
+    lint circles
+    [ "$status" = 0 ]
+}
+
 @test "clang-tidy: a null pointer in a new file, not in an unchecked one" {
     command -v clang-tidy-14 || command -v clang-tidy || skip "clang-tidy is missing"
     cp "$TOP/.clang-tidy" "$TREE/"

@@ -2,8 +2,9 @@
 layers.txt allows nor among the symbols that the objects of a build leave undefined.
 
 Includes can not show this for a file at the top of its folder, which any room may include: here
-each such file counts as a room of its own, unless layers.txt calls the folder a core. Needs a
-build (ROLLWAY_BUILD names another folder).
+each such file counts as a room of its own, unless layers.txt calls the folder a core. A circle
+of such files alone passes, unless it calls the folder strict. Needs a build (ROLLWAY_BUILD names
+another folder).
 """
 import collections
 import json
@@ -45,6 +46,10 @@ def permitted(top: str) -> Graph:
     }
 
 
+def folders(top: str, kind: str) -> list[str]:
+    return " ".join(re.findall(rf"(?m)^{kind} (.*)", common.read(top, TABLE))).split()
+
+
 def objects(top: str, build: str) -> dict[str, str]:
     """{object: its source below src/}, of those that are built"""
     found = {}
@@ -64,7 +69,7 @@ def used(top: str, build: str) -> Graph:
     rows = [line.split()[:3] for line in listing.stdout.decode().splitlines()]
     home = {symbol: sources[obj[:-1]] for obj, symbol, letter in rows if letter not in "Uw"}
     home = {symbol: source for symbol, source in home.items() if source != STAND_INS}
-    cores = " ".join(re.findall(r"(?m)^core (.*)", common.read(top, TABLE))).split()
+    cores = folders(top, "core")
     uses: Graph = collections.defaultdict(dict)
     for obj, symbol, letter in rows:
         if letter in "Uw" and symbol in home:
@@ -91,7 +96,8 @@ def main() -> None:
         uses = {}
     for circle in circles(uses):
         # Files that are no rooms may be parts of one thing.
-        if not all(name.endswith(".c") for name in circle):
+        is_strict = circle[0].split("/")[0] in folders(top, "strict")
+        if is_strict or not all(name.endswith(".c") for name in circle):
             calls = "; ".join(uses[a][b] for a, b in zip(circle, circle[1:]))
             found.add("src/" + circle[0], 1, "a circle (news goes up by callback): " + calls)
     found.exit()

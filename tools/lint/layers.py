@@ -24,8 +24,8 @@ def table(path):
                 allowed[words[1]] = set(rest.split())
             elif words[0] == "headers" and len(words) == 2:
                 headers[words[1]] = set(rest.split())
-            elif words[0] not in ("core", "part"):
-                sys.exit("%s:%d: not a part, layer, room, core or headers line" % (path, number))
+            elif words[0] not in ("core", "strict", "part"):
+                sys.exit("%s:%d: not a part, layer, room, core, strict or headers line" % (path, number))
     return allowed, pure, headers
 
 
