@@ -22,7 +22,7 @@ cli_sources = files(
   'pipe/checkpoint.c', 'pipe/output.c', 'pipe/refused.c', 'pipe/line.c', 'pipe/import.c', 'pipe/group.c', 'pipe/source.c', 'pipe/cmd_pipe.c',
   'collect/child.c', 'collect/links.c', 'collect/journal_folder.c', 'collect/census.c', 'collect/content.c', 'collect/trails.c', 'collect/watch.c', 'collect/targets.c', 'collect/zone_check.c', 'collect/patterns.c', 'collect/listing.c', 'collect/scan.c', 'collect/decide.c',
   'collect/seek.c', 'collect/feed.c', 'collect/reading.c', 'collect/journal.c', 'collect/state.c', 'collect/commit.c', 'collect/topic.c',
-  'collect/report.c', 'metrics_server.c', 'collect/run.c', 'collect/cmd_collect.c',
+  'collect/progress.c', 'metrics_server.c', 'collect/run.c', 'collect/cmd_collect.c',
   'group/member.c', 'group/cmd_describe.c', 'group/cmd_change.c',
   'group/queues.c', 'admin/cmd_group_config.c',
   'admin/txn_survey.c', 'admin/cmd_txn.c',

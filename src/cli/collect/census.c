@@ -1,10 +1,9 @@
-/* See census.h. */
-#include "cli/collect/census.h"
+/* Finds the machines in a folder of journals, by `journalctl --field`. */
+#include "cli/collect/collect.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-#include "cli/collect/journal_folder.h"
 #include "line/text.h"
 
 enum { CENSUS_MS = 5000, TEXT_BYTES_MAX = 1 << 20 };
@@ -18,15 +17,16 @@ void rw_collect_see_machine(struct rw_collector *c, struct rw_str id)
     }
     rw_collect_tell(
         c, "only %d machines of %s are read: use another directory and collector for the rest",
-        RW_COLLECT_MACHINES, c->journal.folder);
+        RW_COLLECT_MACHINES, c->o.journal_folder);
     c->has_skipped = true;
 }
 
 static int start_census(struct rw_collector *c)
 {
     struct rw_collect_journal *j = &c->journal;
-    const char *const argv[] = {"journalctl", "--field=_MACHINE_ID", "--quiet", "--no-pager",
-                                "--merge",    "--directory",         j->folder, NULL};
+    const char *const argv[] = {
+        "journalctl", "--field=_MACHINE_ID", "--quiet",           "--no-pager",
+        "--merge",    "--directory",         c->o.journal_folder, NULL};
     uint64_t stamp;
     if (!rw_collect_check_journal_folder(c, &stamp))
         return RW_COLLECT_REFUSED;
@@ -62,10 +62,11 @@ static void miss_machine(struct rw_collector *c, struct rw_collect_machine *m)
     m->is_present = false;
     c->store.is_dirty = true;
     if (rw_collect_machines_are_several(&c->journal.machines))
-        rw_cli_note(c->cli,
-                    "the journal no longer has entries of the machine %s; any that were not read "
-                    "yet are lost",
-                    m->id);
+        rw_collect_note(
+            c,
+            "the journal no longer has entries of the machine %s; any that were not read "
+            "yet are lost",
+            m->id);
 }
 
 static void end_census(struct rw_collector *c, int rc)
@@ -76,7 +77,7 @@ static void end_census(struct rw_collector *c, int rc)
         rw_collect_tell(c,
                         "cannot list the machines in %s: check the output of `journalctl "
                         "--field=_MACHINE_ID` for that directory",
-                        j->folder);
+                        c->o.journal_folder);
     c->has_skipped |= rc != RW_OK;
     for (struct rw_str rest = rw_text_of(rw_slice(census->text.p, census->text.n)); rest.n > 0;)
         rw_collect_see_machine(c, rw_text_cut(&rest, '\n'));
@@ -85,13 +86,13 @@ static void end_census(struct rw_collector *c, int rc)
             miss_machine(c, j->machines.each[i]);
     rw_collect_child_kill(&census->child);
     rw_buf_clear(&census->text);
-    census->due_ms = c->exits ? INT64_MAX : c->now_ms + CENSUS_MS;
+    census->due_ms = c->o.exits ? INT64_MAX : c->now_ms + CENSUS_MS;
 }
 
 int64_t rw_collect_take_census(struct rw_collector *c)
 {
     struct rw_collect_census *census = &c->journal.census;
-    if (!c->journal.folder)
+    if (!c->o.journal_folder)
         census->due_ms = INT64_MAX;
     if (c->now_ms < census->due_ms)
         return census->due_ms;

@@ -1,201 +1,243 @@
-/* rollway collect: options, start and end. */
+/* rollway collect: options and output. */
+#include <ctype.h>
 #include <signal.h>
-#include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "base/human.h"
+#include "base/json.h"
+#include "cli/collect/collector.h"
 #include "cli/commands.h"
+#include "cli/connect.h"
 #include "cli/metrics_server.h"
+#include "cli/table.h"
+#include "collect/labels.h"
 #include "meta/decide.h"
-#include "os/machine.h"
-#include "os/socket_out.h"
 #include "os/task.h"
 
-enum {
-    SPOOL_BYTES = 1 << 30,
-    SPOOL_BYTES_MIN = 4 << 20,
-    OTHER_FILES = 128, /* descriptors for the spool, folders and connections */
-    BREAKER_FAILURES = 5,
-    RETRY_MAX_US = 3000000
-};
-
-/* A broker's defaults, until it has told better. */
-static const struct rw_collect_rules usual_rules = {.retention_ms = 7 * 86400000LL,
-                                                    .before_max_ms = INT64_MAX,
-                                                    .after_max_ms = 3600000,
-                                                    .batch_bytes_max = 1000000};
+enum { SPOOL_BYTES = 1 << 30, SPOOL_BYTES_MIN = 4 << 20 };
 
 /* ---- options ---- */
 
-static int take_state(struct rw_collector *c)
+static int take_state(struct rw_cli *cli, struct rw_collect_options *o)
 {
-    char home[sizeof(c->state)];
-    const char *given = rw_cli_string(c->cli, "state", NULL);
-    c->topic = rw_cli_string(c->cli, "topic", "logs");
-    const char *problem = rw_topic_name_problem(rw_str(c->topic));
+    char home[sizeof(o->state)];
+    const char *given = rw_cli_string(cli, "state", NULL);
+    o->topic = rw_cli_string(cli, "topic", "logs");
+    const char *problem = rw_topic_name_problem(rw_str(o->topic));
     if (problem)
-        return rw_cli_usage(c->cli, "--topic: %s", problem);
+        return rw_cli_usage(cli, "--topic: %s", problem);
     if (!given && rw_os_state_dir(home, sizeof(home)))
-        return rw_cli_usage(c->cli, "there is no default state directory: --state DIR is required");
-    const int n = given ? snprintf(c->state, sizeof(c->state), "%s", given)
-                        : snprintf(c->state, sizeof(c->state), "%s/collect/%s", home, c->topic);
-    if (n <= 0 || (size_t)n >= sizeof(c->state))
-        return rw_cli_usage(c->cli, "--state must be a path of 1 to %zu bytes",
-                            sizeof(c->state) - 1);
+        return rw_cli_usage(cli, "there is no default state directory: --state DIR is required");
+    const int n = given ? snprintf(o->state, sizeof(o->state), "%s", given)
+                        : snprintf(o->state, sizeof(o->state), "%s/collect/%s", home, o->topic);
+    if (n <= 0 || (size_t)n >= sizeof(o->state))
+        return rw_cli_usage(cli, "--state must be a path of 1 to %zu bytes", sizeof(o->state) - 1);
     return RW_EXIT_OK;
 }
 
-static int take_pattern(struct rw_collector *c, struct rw_buf *patterns, const char *given,
+static int take_pattern(struct rw_cli *cli, struct rw_buf *patterns, const char *given,
                         bool excludes)
 {
     if (!*given || !strcmp(given, "-"))
-        return rw_cli_usage(
-            c->cli, "\"%s\" is not a file name; `rollway pipe -` reads standard input", given);
+        return rw_cli_usage(cli, "\"%s\" is not a file name; `rollway pipe -` reads standard input",
+                            given);
     const int rc = rw_collect_add_pattern(patterns, given, excludes);
-    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "%s: %s", given, rw_code_text(rc))
+    return rc ? rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s: %s", given, rw_code_text(rc))
               : RW_EXIT_OK;
 }
 
-static int take_sources(struct rw_collector *c)
+static int take_sources(struct rw_cli *cli, struct rw_collect_options *o)
 {
     int rc = RW_EXIT_OK;
-    c->journal.is_wanted = rw_cli_has(c->cli, "journal");
-    c->journal.folder = rw_cli_string(c->cli, "journal", NULL);
-    if (rw_cli_operand_count(c->cli) == 0 && !c->journal.is_wanted)
-        return rw_cli_usage(c->cli, "nothing to collect: specify files, directories or --journal");
-    for (int i = 0; i < rw_cli_operand_count(c->cli) && rc == RW_EXIT_OK; i++)
-        rc = take_pattern(c, &c->patterns, rw_cli_operand(c->cli, i), false);
-    for (int i = 0; i < rw_cli_count(c->cli, "exclude") && rc == RW_EXIT_OK; i++)
-        rc = take_pattern(c, &c->patterns, rw_cli_list(c->cli, "exclude", i), true);
-    for (int i = 0; i < rw_cli_count(c->cli, "text") && rc == RW_EXIT_OK; i++)
-        rc = take_pattern(c, &c->text_patterns, rw_cli_list(c->cli, "text", i), true);
+    o->reads_journal = rw_cli_has(cli, "journal");
+    o->journal_folder = rw_cli_string(cli, "journal", NULL);
+    if (rw_cli_operand_count(cli) == 0 && !o->reads_journal)
+        return rw_cli_usage(cli, "nothing to collect: specify files, directories or --journal");
+    for (int i = 0; i < rw_cli_operand_count(cli) && rc == RW_EXIT_OK; i++)
+        rc = take_pattern(cli, &o->patterns, rw_cli_operand(cli, i), false);
+    for (int i = 0; i < rw_cli_count(cli, "exclude") && rc == RW_EXIT_OK; i++)
+        rc = take_pattern(cli, &o->patterns, rw_cli_list(cli, "exclude", i), true);
+    for (int i = 0; i < rw_cli_count(cli, "text") && rc == RW_EXIT_OK; i++)
+        rc = take_pattern(cli, &o->text_patterns, rw_cli_list(cli, "text", i), true);
     return rc;
 }
 
-static void tell_of_shipping(void *cli, const char *words)
+static int take_output(struct rw_cli *cli, struct rw_collect_options *o)
 {
-    rw_cli_note(cli, "%s", words);
-}
-
-/* The shipper's thread has a login of its own. A host's lines keep to one partition while it
- * lives. */
-static int take_output(struct rw_collector *c, struct rw_client_security **ret_security)
-{
-    struct rw_collect_store *s = &c->store;
-    const char *codec = rw_cli_string(c->cli, "compression", "zstd");
-    if (!rw_codec_parse(codec, &s->builder.codec))
+    const char *codec = rw_cli_string(cli, "compression", "zstd");
+    if (!rw_codec_parse(codec, &o->codec))
         return rw_cli_usage(
-            c->cli, "--compression must be none, gzip, snappy, lz4 or zstd, not \"%s\"", codec);
-    s->builder.level = s->builder.codec == RW_CODEC_ZSTD ? 1 : RW_LEVEL_DEFAULT;
-    rw_builder_reset(&s->builder, 0);
-    s->spool_bytes_max = rw_cli_int(c->cli, "spool-size", SPOOL_BYTES);
-    if (s->spool_bytes_max < SPOOL_BYTES_MIN)
-        return rw_cli_usage(c->cli, "--spool-size must be at least 4MiB");
-    const int64_t timeout_ms = rw_cli_int(c->cli, "timeout", RW_CLI_TIMEOUT_MS);
-    if (timeout_ms <= 0 || timeout_ms > INT32_MAX)
-        return rw_cli_usage(c->cli, "--timeout must be more than 0, and at most 24d");
-    const int rc = rw_cli_security(c->cli, ret_security);
-    s->ship = (struct rw_lg_ship_options){.client_id = "rollway-collect",
-                                          .security = *ret_security,
-                                          .target = RW_LG_BY_THREAD,
-                                          .acks = -1,
-                                          .request_timeout_us = timeout_ms * 1000,
-                                          .breaker_failures = BREAKER_FAILURES,
-                                          .retry_max_us = RETRY_MAX_US,
-                                          .keeps_dead_letters = true,
-                                          .creates_no_topic = true,
-                                          .report = tell_of_shipping,
-                                          .report_arg = c->cli};
+            cli, "--compression must be none, gzip, snappy, lz4 or zstd, not \"%s\"", codec);
+    o->spool_bytes_max = rw_cli_int(cli, "spool-size", SPOOL_BYTES);
+    if (o->spool_bytes_max < SPOOL_BYTES_MIN)
+        return rw_cli_usage(cli, "--spool-size must be at least 4MiB");
+    o->timeout_ms = rw_cli_int(cli, "timeout", RW_CLI_TIMEOUT_MS);
+    if (o->timeout_ms <= 0 || o->timeout_ms > INT32_MAX)
+        return rw_cli_usage(cli, "--timeout must be more than 0, and at most 24d");
+    const int rc = rw_cli_security(cli, &o->security);
     struct rw_cluster_options defaults;
     rw_cluster_options_init(&defaults);
-    snprintf(s->ship.service, sizeof(s->ship.service), "%.63s", c->host);
-    if ((size_t)snprintf(s->ship.brokers, sizeof(s->ship.brokers), "%s",
-                         rw_cli_brokers(c->cli, *ret_security, defaults.brokers)) >=
-        sizeof(s->ship.brokers))
-        return rw_cli_usage(c->cli, "--brokers is too long: a few bootstrap brokers are enough");
+    o->brokers = rw_cli_brokers(cli, o->security, defaults.brokers);
     return rc;
+}
+
+static bool is_label_name(struct rw_str name)
+{
+    for (int32_t i = 0; i < name.n; i++)
+        if (!isalnum((unsigned char)name.p[i]) && name.p[i] != '_')
+            return false;
+    return name.n > 0 && !isdigit((unsigned char)name.p[0]) && name.p[0] != '_';
+}
+
+static int take_labels(struct rw_cli *cli, struct rw_buf *labels)
+{
+    for (int i = 0; i < rw_cli_count(cli, "label"); i++) {
+        const char *given = rw_cli_list(cli, "label", i), *value = strchr(given, '=');
+        const struct rw_str name = {given, value ? (int32_t)(value - given) : 0};
+        if (!value || !value[1] || !is_label_name(name))
+            return rw_cli_usage(cli, "--label must look like env=prod, not \"%s\"", given);
+        rw_collect_add_label(labels, name, rw_str(value + 1));
+    }
+    return labels->failed ? rw_cli_out_of_memory(cli) : RW_EXIT_OK;
+}
+
+/* ---- output ---- */
+
+struct output {
+    struct rw_cli *cli;
+    struct rw_metrics_server *server;
+};
+
+static void note(void *output, const char *text)
+{
+    rw_cli_note(((struct output *)output)->cli, "%s", text);
+}
+
+static void publish_metrics(void *output, struct rw_buf take_text)
+{
+    rw_metrics_server_update(((struct output *)output)->server, take_text);
+}
+
+static int fail(struct rw_cli *cli, int rc, const struct rw_collect_err *err)
+{
+    if (rc == RW_E_CANCELED && rw_cli_interrupted())
+        return RW_EXIT_INTERRUPTED;
+    return rw_cli_fail(cli, rw_cli_exit_of(rc), err->hint[0] ? err->hint : NULL, "%s",
+                       err->text[0] ? err->text : rw_code_text(rc));
+}
+
+static void print_json(struct rw_cli *cli, const struct rw_collector *c)
+{
+    const char *topic;
+    const int64_t waiting = rw_collector_spooled_lines(c, &topic);
+    struct rw_collect_lag row;
+    struct rw_json j = rw_json_begin_object(rw_cli_out(cli), 2);
+    rw_json_cstr(&j, "topic", topic);
+    rw_json_known(&j, "spool_lines", waiting);
+    rw_json_array(&j, "logs");
+    for (size_t at = 0; rw_collector_next_lag(c, &at, &row);) {
+        rw_json_object(&j, NULL);
+        rw_json_cstr(&j, "filename", row.label);
+        rw_json_uint(&j, "behind_bytes", row.behind);
+        rw_json_int(&j, "behind_files", row.files);
+        rw_json_cstr(&j, "problem", row.problem);
+        rw_json_end(&j);
+    }
+    rw_json_end(&j);
+    rw_json_finish(&j);
+}
+
+static void print_table(struct rw_cli *cli, const struct rw_collector *c)
+{
+    struct rw_table table;
+    struct rw_collect_lag row;
+    char bytes[RW_HUMAN_SIZE];
+    rw_table_init(&table, (const char *const[]){"LOG", ">BEHIND", ">IN FILES", "PROBLEM", NULL});
+    for (size_t at = 0; rw_collector_next_lag(c, &at, &row);) {
+        rw_table_cell(&table, "%s", row.label);
+        if (rw_cli_plain(cli))
+            rw_table_cell(&table, "%llu", (unsigned long long)row.behind);
+        else
+            rw_table_cell(&table, "%s", rw_human_bytes(bytes, row.behind));
+        rw_table_cell(&table, "%d", row.files);
+        rw_table_cell(&table, "%s", row.problem ? row.problem : "-");
+    }
+    rw_cli_print_table(cli, &table);
+    rw_table_deinit(&table);
+    const char *topic;
+    const int64_t waiting = rw_collector_spooled_lines(c, &topic);
+    if (rw_cli_flush(cli) == RW_OK && waiting >= 0)
+        rw_cli_note(cli, "%lld lines wait in the spool for topic %s", (long long)waiting, topic);
 }
 
 /* ---- start and end ---- */
 
-static int show_status(struct rw_collector *c)
+static int show_status(struct rw_cli *cli, const struct rw_collect_options *o)
 {
     static const char *const others[] = {"journal",     "exclude",     "label",     "exit",
                                          "metrics",     "spool-size",  "time-zone", "time-field",
                                          "time-format", "compression", "text"};
-    bool has_other = rw_cli_operand_count(c->cli) > 0;
+    struct rw_collector *c;
+    bool has_other = rw_cli_operand_count(cli) > 0;
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
-        has_other |= rw_cli_has(c->cli, others[i]);
+        has_other |= rw_cli_has(cli, others[i]);
     if (has_other)
-        return rw_cli_usage(c->cli, "--status takes only the collector's --topic or --state");
-    c->only_looks = true;
-    c->now_ms = rw_os_mono_ns() / 1000000;
-    const int rc = rw_collect_load_state(c);
-    if (rc != RW_EXIT_OK)
-        return rc;
-    (void)rw_collect_scan(c);
-    if (c->failure)
-        return rw_cli_out_of_memory(c->cli);
-    rw_collect_print_status(c);
+        return rw_cli_usage(cli, "--status takes only the collector's --topic or --state");
+    const int rc = rw_collector_open(o, &c);
+    if (rc)
+        return fail(cli, rc, o->err);
+    (rw_cli_json(cli) ? print_json : print_table)(cli, c);
+    rw_collector_close(c);
     return RW_EXIT_OK;
 }
 
-static int collect(struct rw_collector *c, struct rw_client_security **ret_security)
+static int collect(struct rw_cli *cli, struct rw_collect_options *o, struct output *out)
 {
-    const char *metrics = rw_cli_string(c->cli, "metrics", NULL);
-    c->exits = rw_cli_has(c->cli, "exit");
-    c->open_max = rw_os_files_max() - OTHER_FILES;
-    c->now_ms = rw_os_mono_ns() / 1000000;
-    rw_os_host_name(c->host, sizeof(c->host));
-    int rc = take_sources(c);
-    if (rc == RW_EXIT_OK)
-        rc = take_output(c, ret_security);
-    if (rc == RW_EXIT_OK)
-        rc = rw_collect_feed_open(c);
-    if (rc == RW_EXIT_OK)
-        rc = rw_collect_lock_state(c);
-    if (rc == RW_EXIT_OK && metrics)
-        rc = rw_metrics_server_open(c->cli, metrics, &c->server);
-    if (rc == RW_EXIT_OK)
-        rc = rw_collect_load_state(c);
-    if (rc == RW_EXIT_OK)
-        rc = rw_collect_open_spool(c);
-    if (rc == RW_EXIT_OK && !c->exits)
-        rw_collect_watch_open(c);
-    return rc == RW_EXIT_OK ? rw_collect_run(c) : rc;
+    struct rw_collector *c;
+    struct rw_cli_client client = {0};
+    bool is_partial = false;
+    int exit_code = take_sources(cli, o);
+    if (exit_code || (exit_code = take_output(cli, o)) ||
+        (exit_code = take_labels(cli, &o->labels)))
+        return exit_code;
+    int rc = rw_collector_open(o, &c);
+    if (rc)
+        return rc == RW_E_INVAL ? rw_cli_usage(cli, "%s", o->err->text) : fail(cli, rc, o->err);
+    if (o->metrics)
+        exit_code = rw_metrics_server_open(cli, rw_cli_string(cli, "metrics", NULL), &out->server);
+    if (exit_code == RW_EXIT_OK)
+        exit_code = rw_cli_client_init(&client, cli, 0);
+    if (exit_code == RW_EXIT_OK && (rc = rw_collector_run(c, client.cluster, &is_partial)))
+        exit_code = fail(cli, rc, o->err);
+    rw_metrics_server_close(out->server);
+    rw_collector_close(c);
+    rw_cli_client_deinit(&client);
+    return is_partial ? RW_EXIT_PARTLY : exit_code;
 }
 
 static int run_collect(struct rw_cli *cli)
 {
-    struct rw_client_security *security = NULL;
-    struct rw_collector *c = rw_zalloc(sizeof(*c));
-    if (!c)
-        return rw_cli_out_of_memory(cli);
-    c->cli = cli;
-    c->rules = usual_rules;
-    c->watch.fd = -1;
-    rw_builder_init(&c->store.builder);
+    struct rw_collect_err err = {0};
+    struct output out = {.cli = cli};
+    struct rw_collect_options o = {.time_field = rw_cli_string(cli, "time-field", ""),
+                                   .time_format = rw_cli_string(cli, "time-format", NULL),
+                                   .time_zone = rw_cli_string(cli, "time-zone", ""),
+                                   .exits = rw_cli_has(cli, "exit"),
+                                   .only_looks = rw_cli_has(cli, "status"),
+                                   .err = &err,
+                                   .note = note,
+                                   .should_stop = rw_cli_should_stop,
+                                   .metrics = rw_cli_has(cli, "metrics") ? publish_metrics : NULL,
+                                   .arg = &out};
     /* logrotate's configurations send the first two. The third comes of asking for writers. */
     (void)signal(SIGHUP, SIG_IGN);
     (void)signal(SIGUSR1, SIG_IGN);
     (void)signal(SIGIO, SIG_IGN);
-    int rc = take_state(c);
+    int rc = take_state(cli, &o);
     if (rc == RW_EXIT_OK)
-        rc = rw_cli_has(cli, "status") ? show_status(c) : collect(c, &security);
-    rw_metrics_server_close(c->server);
-    rw_collect_topic_close(c);
-    rw_collect_journal_close(c);
-    rw_collect_watch_close(c);
-    rw_collect_free_trails(c);
-    rw_collect_close_store(c);
-    rw_collect_lines_deinit(&c->lines);
-    rw_collect_jobs_free(c->jobs);
-    rw_client_security_free(security);
-    rw_map_deinit(&c->told);
-    rw_buf_deinit(&c->patterns);
-    rw_buf_deinit(&c->earlier_patterns);
-    rw_buf_deinit(&c->text_patterns);
-    rw_buf_deinit(&c->labels);
-    rw_buf_deinit(&c->bytes);
-    rw_free(c);
+        rc = o.only_looks ? show_status(cli, &o) : collect(cli, &o, &out);
+    rw_client_security_free(o.security);
+    rw_buf_deinit(&o.patterns);
+    rw_buf_deinit(&o.text_patterns);
+    rw_buf_deinit(&o.labels);
     return rc;
 }
 

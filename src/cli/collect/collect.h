@@ -1,11 +1,12 @@
-/* What the files of `rollway collect` share. README.md explains the words. */
+/* What the files of the collector's engine share. README.md explains the words. */
 #pragma once
 
 #include <dirent.h>
+#include <stdio.h>
 #include "base/map.h"
 #include "cli/collect/child.h"
+#include "cli/collect/collector.h"
 #include "cli/collect/content.h"
-#include "cli/connect.h"
 #include "collect/machines.h"
 #include "collect/jobs.h"
 #include "collect/kinship.h"
@@ -100,9 +101,8 @@ struct rw_collect_census {
 };
 
 struct rw_collect_journal {
-    bool is_wanted, has_ended, has_failed;
-    const char *folder; /* NULL: the system's */
-    uint64_t stamp;     /* of the folder, when journalctl was started */
+    bool has_ended, has_failed;
+    uint64_t stamp; /* of the folder, when journalctl was started */
     struct rw_collect_child child;
     struct rw_buf text;  /* what it has written and is not taken yet */
     bool repeats_cursor; /* its first entry should be the last that was taken */
@@ -123,7 +123,6 @@ struct rw_collect_store {
     struct rw_lg_lane *lane;
     struct rw_lg_shipper *shipper; /* NULL: the topic has not been reached yet */
     struct rw_lg_ship_options ship;
-    int64_t spool_bytes_max;
     struct rw_builder builder;
     struct rw_lg_spooled *staged; /* batches of what is read and not yet in the spool */
     size_t n_staged, staged_cap, staged_bytes;
@@ -137,14 +136,10 @@ struct rw_collect_store {
 };
 
 struct rw_collector {
-    struct rw_cli *cli;
-    const char *topic;
-    char state[512], host[256];
-    struct rw_buf patterns, earlier_patterns; /* as in a head */
-    struct rw_buf text_patterns;              /* of --text, in the form of exclusions */
-    struct rw_buf labels;                     /* of all lines */
-    bool exits, only_looks;
-    int failure; /* the first result that ends the collector */
+    struct rw_collect_options o;
+    char host[256];
+    struct rw_buf earlier_patterns; /* of the process before, as in a head */
+    int failure;                    /* the first result that ends the collector */
     int64_t now_ms;
 
     struct rw_map logs;                /* by path */
@@ -167,7 +162,6 @@ struct rw_collector {
     struct rw_collect_journal journal;
     struct rw_collect_store store;
     struct rw_collect_topic *asker;
-    struct rw_metrics_server *server;
     uint64_t lines_read, files_lost;
     bool has_skipped; /* something could not be read */
     bool has_told_untimed;
@@ -180,6 +174,11 @@ static inline int64_t rw_collect_wall_ms(void)
 
 /* ---- trails.c. Without memory these set c->failure, and return NULL. ---- */
 
+void rw_collect_note(const struct rw_collector *c, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Fills in c->o.err, and returns the code. */
+int rw_collect_give_up(struct rw_collector *c, int code, const char *hint, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 /* Says it once in the life of the process. True: that was now. */
 bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -254,8 +253,6 @@ static inline bool rw_collect_was_live(const struct rw_collect_trail *t)
 
 /* Takes the next one off a list of them; NULL at the end. */
 const char *rw_collect_next_pattern(const struct rw_buf *patterns, size_t *at);
-/* Makes it absolute. */
-RW_MUST int rw_collect_add_pattern(struct rw_buf *patterns, const char *given, bool excludes);
 uint32_t rw_collect_pattern_id(const char *pattern);
 bool rw_collect_has_pattern(const struct rw_buf *patterns, uint32_t id);
 bool rw_collect_is_excluded(const struct rw_collector *c, const char *path);
@@ -318,10 +315,19 @@ int64_t rw_collect_read_files(struct rw_collector *c);
 int64_t rw_collect_read_journal(struct rw_collector *c);
 void rw_collect_journal_close(struct rw_collector *c);
 
+/* ---- census.c, journal_folder.c ---- */
+
+/* Does not wait. Returns when it wants its next turn; INT64_MAX: never. */
+int64_t rw_collect_take_census(struct rw_collector *c);
+void rw_collect_see_machine(struct rw_collector *c, struct rw_str id);
+/* Judges the journal's folder and its machines' folders by links.h. False: something is refused,
+ * and was named. *ret_stamp changes whenever another user may have added a link, also a past one.
+ */
+bool rw_collect_check_journal_folder(struct rw_collector *c, uint64_t *ret_stamp);
+
 /* ---- feed.c ---- */
 
-/* An exit code. */
-int rw_collect_feed_open(struct rw_collector *c);
+RW_MUST int rw_collect_feed_open(struct rw_collector *c);
 /* After c->rules have changed. */
 void rw_collect_feed_rules(struct rw_collector *c);
 /* Stages the lines of this log that `text` has, whose labels, context and time are filled in. */
@@ -330,12 +336,12 @@ struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collec
 /* So much has to be read to be sure of a line's end, or of all its pieces. */
 size_t rw_collect_long_read(const struct rw_collector *c);
 
-/* ---- state.c, commit.c. Results are exit codes. ---- */
+/* ---- state.c, commit.c ---- */
 
-int rw_collect_lock_state(struct rw_collector *c);
-int rw_collect_load_state(struct rw_collector *c);
+RW_MUST int rw_collect_lock_state(struct rw_collector *c);
+RW_MUST int rw_collect_load_state(struct rw_collector *c);
 /* Cuts the spool back to the last commit. */
-int rw_collect_open_spool(struct rw_collector *c);
+RW_MUST int rw_collect_open_spool(struct rw_collector *c);
 void rw_collect_close_store(struct rw_collector *c);
 void rw_collect_stage(void *collector, const struct rw_record *record);
 /* Commits if much is staged. False: nothing more may be read now. */
@@ -347,15 +353,12 @@ int64_t rw_collect_waiting_lines(struct rw_collector *c);
 
 /* ---- topic.c ---- */
 
-/* Creates the topic and reads its rules, now and every now and then. An exit code. */
-int rw_collect_topic_open(struct rw_collector *c);
+/* Creates the topic and reads its rules, now and every now and then. */
+RW_MUST int rw_collect_topic_open(struct rw_collector *c, struct rw_cluster *cluster);
 /* False: no broker has answered yet. */
 bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules);
 void rw_collect_topic_close(struct rw_collector *c);
 
-/* ---- run.c, report.c ---- */
+/* ---- progress.c ---- */
 
-/* Until a signal, or the end of the input. An exit code. */
-int rw_collect_run(struct rw_collector *c);
-void rw_collect_print_status(struct rw_collector *c);
 void rw_collect_put_metrics(struct rw_collector *c, struct rw_buf *out);

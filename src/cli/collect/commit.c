@@ -63,8 +63,8 @@ void rw_collect_stage(void *collector, const struct rw_record *record)
 bool rw_collect_has_room(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
-    if (!s->is_full &&
-        (s->staged_bytes >= STAGED_BYTES_MAX || (int64_t)s->staged_bytes >= s->spool_bytes_max / 8))
+    if (!s->is_full && (s->staged_bytes >= STAGED_BYTES_MAX ||
+                        (int64_t)s->staged_bytes >= c->o.spool_bytes_max / 8))
         rw_collect_commit(c);
     return !s->is_full && !c->failure;
 }
@@ -100,8 +100,8 @@ static void put_commit(struct rw_collector *c, bool is_whole, struct rw_buf *out
     struct rw_buf cursor = {0};
     rw_collect_machines_write(&c->journal.machines, &cursor);
     const struct rw_collect_head head = {rw_log_end(s->lane->log), c->rules,
-                                         rw_str(c->topic),         text_of(&cursor),
-                                         text_of(&c->patterns),    text_of(&c->lines.parts.cuts)};
+                                         rw_str(c->o.topic),       text_of(&cursor),
+                                         text_of(&c->o.patterns),  text_of(&c->lines.parts.cuts)};
     const size_t begin = rw_collect_begin_commit(out, &head);
     out->failed |= cursor.failed;
     rw_buf_deinit(&cursor);
@@ -140,7 +140,7 @@ static int replace_positions(struct rw_collector *c, const struct rw_buf *commit
     s->positions = NULL;
     s->positions_bytes = 0;
     s->snapshot_bytes = commit->n;
-    int rc = rw_path_join(&path, c->state, "positions", NULL);
+    int rc = rw_path_join(&path, c->o.state, "positions", NULL);
     if (!rc)
         rc = rw_file_replace(rw_os_env(), path.s, commit->p, commit->n, true);
     return rc ? rc : rw_vfs_open(rw_os_env()->vfs, path.s, RW_OPEN_WRITE, &s->positions);
@@ -180,10 +180,10 @@ static void tell_fullness(struct rw_collector *c, bool is_full)
     s->is_full = is_full;
     if (is_full && !s->has_told_full && c->now_ms - s->full_ms >= FULL_TOLD_AFTER_MS) {
         s->has_told_full = true;
-        rw_cli_note(c->cli, "the spool in %s, or its disk, is full: reading pauses", c->state);
+        rw_collect_note(c, "the spool in %s, or its disk, is full: reading pauses", c->o.state);
     } else if (!is_full && s->has_told_full) {
         s->has_told_full = false;
-        rw_cli_note(c->cli, "the spool has free space again: reading resumes");
+        rw_collect_note(c, "the spool has free space again: reading resumes");
     }
 }
 

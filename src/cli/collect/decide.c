@@ -246,7 +246,7 @@ static int act_on_verdict(struct rw_collector *c, struct rw_collect_trail *t,
     if (v->kinship == RW_COLLECT_WAITS || (t->content.is_cut && !rw_collect_is_quiet(c, t))) {
         c->is_unsettled = true;
         t->has_waited |= v->kinship == RW_COLLECT_WAITS;
-        c->wants_scan |= c->exits; /* such a run has no later scan to leave it to */
+        c->wants_scan |= c->o.exits; /* such a run has no later scan to leave it to */
         return RW_E_SHORT;
     }
     if (v->kinship == RW_COLLECT_IS_ALIKE && !t->is_stray && !t->is_history)
@@ -305,7 +305,7 @@ static int look_at(struct rw_collector *c, struct rw_collect_trail *t, enum rw_c
     if (!rc && c->bytes.n == 0 && t->at.is_rotated &&
         !((is_compressed || t->is_stray) && rw_collect_is_quiet(c, t)))
         rc = RW_E_SHORT;
-    c->wants_scan |= c->exits && rc == RW_E_SHORT && is_compressed;
+    c->wants_scan |= c->o.exits && rc == RW_E_SHORT && is_compressed;
     return rc ? rc : take_step(c, t, step);
 }
 

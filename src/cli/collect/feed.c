@@ -1,5 +1,4 @@
 /* The reader of lines with the command's options, and the labels of each log. */
-#include <ctype.h>
 #include <stdlib.h>
 #include "cli/collect/collect.h"
 #include "collect/labels.h"
@@ -22,28 +21,6 @@ static bool has_label(const struct rw_buf *labels, const char *name)
             return true;
     }
     return false;
-}
-
-static bool is_label_name(struct rw_str name)
-{
-    for (int32_t i = 0; i < name.n; i++)
-        if (!isalnum((unsigned char)name.p[i]) && name.p[i] != '_')
-            return false;
-    return name.n > 0 && !isdigit((unsigned char)name.p[0]) && name.p[0] != '_';
-}
-
-static int take_labels(struct rw_collector *c)
-{
-    for (int i = 0; i < rw_cli_count(c->cli, "label"); i++) {
-        const char *given = rw_cli_list(c->cli, "label", i), *value = strchr(given, '=');
-        const struct rw_str name = {given, value ? (int32_t)(value - given) : 0};
-        if (!value || !value[1] || !is_label_name(name))
-            return rw_cli_usage(c->cli, "--label must look like env=prod, not \"%s\"", given);
-        rw_collect_add_label(&c->labels, name, rw_str(value + 1));
-    }
-    if (!c->labels.failed && !has_label(&c->labels, "host"))
-        rw_collect_add_label(&c->labels, RW_STR_LIT("host"), rw_str(c->host));
-    return c->labels.failed ? rw_cli_out_of_memory(c->cli) : RW_EXIT_OK;
 }
 
 /* False: they can not be had now. */
@@ -70,7 +47,9 @@ static bool add_container_labels(struct rw_collector *c, struct rw_collect_log *
 static void make_labels(struct rw_collector *c, struct rw_collect_log *log)
 {
     rw_buf_clear(&log->labels);
-    rw_buf_add(&log->labels, c->labels.p, c->labels.n);
+    rw_buf_add(&log->labels, c->o.labels.p, c->o.labels.n);
+    if (!has_label(&c->o.labels, "host"))
+        rw_collect_add_label(&log->labels, RW_STR_LIT("host"), rw_str(c->host));
     rw_collect_add_label(&log->labels, RW_STR_LIT("filename"), rw_str(log->label));
     log->has_all_labels = !log->path || add_container_labels(c, log);
     rw_collect_fail(c, log->labels.failed ? RW_E_NOMEM : RW_OK);
@@ -115,7 +94,7 @@ static int64_t with_margin(int64_t limit_ms)
 void rw_collect_feed_rules(struct rw_collector *c)
 {
     struct rw_ingest_options *o = &c->lines.reader.in.options;
-    int64_t bytes = c->store.spool_bytes_max / 8;
+    int64_t bytes = c->o.spool_bytes_max / 8;
     bytes = bytes < LINE_BYTES_MAX ? bytes : LINE_BYTES_MAX;
     bytes = bytes < c->rules.batch_bytes_max ? bytes : c->rules.batch_bytes_max;
     o->retention_ms = c->rules.retention_ms;
@@ -131,22 +110,22 @@ size_t rw_collect_long_read(const struct rw_collector *c)
 
 int rw_collect_feed_open(struct rw_collector *c)
 {
-    const struct rw_ingest_options o = {.time_field =
-                                            rw_str(rw_cli_string(c->cli, "time-field", "")),
-                                        .time_format = rw_cli_string(c->cli, "time-format", NULL),
-                                        .time_zone = rw_str(rw_cli_string(c->cli, "time-zone", "")),
+    const struct rw_ingest_options o = {.time_field = rw_str(c->o.time_field),
+                                        .time_format = c->o.time_format,
+                                        .time_zone = rw_str(c->o.time_zone),
                                         .zone_files = rw_search_zone_files(rw_os_env()),
                                         .emit = label_and_stage,
                                         .emit_arg = c};
     const char *problem = o.time_format ? rw_line_time_format_problem(o.time_format) : NULL;
     if (problem)
-        return rw_cli_usage(c->cli, "--time-format: %s", problem);
+        return rw_collect_give_up(c, RW_E_INVAL, NULL, "--time-format: %s", problem);
     if (rw_collect_lines_init(&c->lines, &o))
-        return rw_cli_usage(c->cli, "--time-zone: %s", c->lines.reader.in.err.text);
+        return rw_collect_give_up(c, RW_E_INVAL, NULL, "--time-zone: %s",
+                                  c->lines.reader.in.err.text);
     if (o.time_zone.n == 0)
         load_host_zone(&c->lines.reader.in.zone, o.zone_files);
-    c->jobs = rw_collect_jobs_new(c->topic);
-    return c->jobs ? take_labels(c) : rw_cli_out_of_memory(c->cli);
+    c->jobs = rw_collect_jobs_new(c->o.topic);
+    return c->jobs ? RW_OK : RW_E_NOMEM;
 }
 
 /* Ingestion's words name the parameter _time_zone where this command has --time-zone. */

@@ -9,8 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-#include "cli/collect/census.h"
-#include "cli/collect/journal_folder.h"
+#include "cli/collect/collect.h"
 #include "line/text.h"
 
 enum { RESTART_MS = 5000, RESTART_AFTER_CHANGE_MS = 200 };
@@ -50,7 +49,7 @@ static void start_journalctl(struct rw_collector *c)
     size_t n = 5;
     char match[sizeof("_MACHINE_ID=") + RW_COLLECT_MACHINE_CHARS];
     /* One that follows would only be silent if it had no entry for the cursor. */
-    j->follows = !c->exits && !j->machine->id[0] &&
+    j->follows = !c->o.exits && !j->machine->id[0] &&
                  (j->has_caught_up || !rw_collect_names_boot(text_in(&j->machine->cursor)));
     j->has_caught_up = j->has_written = false;
     j->repeats_cursor = j->machine->cursor.n > 0 && !j->machine->is_in_review;
@@ -63,9 +62,9 @@ static void start_journalctl(struct rw_collector *c)
     }
     if (j->follows && !j->lacks_boot_all)
         argv[n++] = "--boot=all";
-    if (j->folder) {
+    if (c->o.journal_folder) {
         argv[n++] = "--directory";
-        argv[n++] = j->folder;
+        argv[n++] = c->o.journal_folder;
     }
     if (j->repeats_cursor) {
         argv[n++] = "--cursor";
@@ -79,7 +78,7 @@ static void start_journalctl(struct rw_collector *c)
     j->start_ms = c->now_ms + RESTART_MS;
     if (!rw_collect_check_journal_folder(c, &j->stamp)) {
         j->has_failed = c->has_skipped = true;
-        j->has_ended = c->exits;
+        j->has_ended = c->o.exits;
         return;
     }
     const int rc = rw_collect_child_start(&j->child, argv, -1);
@@ -87,7 +86,7 @@ static void start_journalctl(struct rw_collector *c)
         fail_journal(c, rc);
     else
         (void)fcntl(j->child.output, F_SETFL, O_NONBLOCK);
-    j->has_ended = rc && c->exits;
+    j->has_ended = rc && c->o.exits;
 }
 
 /* What journalctl has just written may have come through a link that was not judged. Then it is
@@ -123,8 +122,8 @@ static bool miss_cursor(struct rw_collector *c)
 {
     struct rw_collect_journal *j = &c->journal;
     c->files_lost++;
-    rw_cli_note(c->cli, "the journal no longer has the last entry that was read; any later entries "
-                        "that it has removed are lost");
+    rw_collect_note(c, "the journal no longer has the last entry that was read; any later entries "
+                       "that it has removed are lost");
     /* One that follows has just caught up: another review could go round in a circle. */
     if (j->follows || !rw_collect_names_boot(text_in(&j->machine->cursor)))
         return false;
@@ -172,7 +171,7 @@ static void sift_entries(struct rw_collector *c, size_t added)
     char *before = memrchr(begin, '\n', text->n - added);
     char *from = before ? before + 1 : begin, *to = from;
     for (char *lf; (lf = memchr(from, '\n', (size_t)(end - from))); from = lf + 1) {
-        if (c->journal.folder && !c->journal.machine->id[0])
+        if (c->o.journal_folder && !c->journal.machine->id[0])
             rw_collect_see_machine(c, rw_collect_machine_of(rw_text_between(from, lf)));
         if (c->journal.machine->is_in_review && review_entry(c, rw_text_between(from, lf)))
             continue;
@@ -248,7 +247,7 @@ static void take_end(struct rw_collector *c)
         j->start_ms = c->now_ms;
         return;
     }
-    take_entries(c, c->exits || (!rc && j->machine->is_in_review));
+    take_entries(c, c->o.exits || (!rc && j->machine->is_in_review));
     if (rc || j->follows) {
         fail_journal(c, rc);
     } else if (j->repeats_cursor && miss_cursor(c)) {
@@ -258,7 +257,7 @@ static void take_end(struct rw_collector *c)
         j->has_caught_up = !j->machine->is_in_review;
         j->start_ms = j->has_caught_up ? c->now_ms : j->start_ms;
     }
-    if (c->exits) {
+    if (c->o.exits) {
         j->machine->due_ms = INT64_MAX;
         j->start_ms = c->now_ms;
     } else if (j->machine->id[0]) {
@@ -307,12 +306,12 @@ static int64_t read_entries(struct rw_collector *c)
         return j->start_ms;
     if (!rw_collect_has_room(c) || receive(c) || !j->child.pid)
         return c->now_ms;
-    return j->text.n > 0 || c->exits ? c->now_ms + RW_COLLECT_QUIET_MS : INT64_MAX;
+    return j->text.n > 0 || c->o.exits ? c->now_ms + RW_COLLECT_QUIET_MS : INT64_MAX;
 }
 
 int64_t rw_collect_read_journal(struct rw_collector *c)
 {
-    if (!c->journal.is_wanted || c->journal.has_ended)
+    if (!c->o.reads_journal || c->journal.has_ended)
         return INT64_MAX;
     const int64_t census_ms = rw_collect_take_census(c);
     const int64_t entries_ms = c->journal.census.due_ms ? read_entries(c) : INT64_MAX;

@@ -1,9 +1,9 @@
-/* See journal_folder.h. What cannot be opened is left to journalctl, which says why. */
-#include "cli/collect/journal_folder.h"
+/* journalctl follows every link in the folder that it is given, so those are judged for it. What
+ * cannot be opened is left to journalctl, which says why. */
+#include "cli/collect/collect.h"
 
 #include <fcntl.h>
 #include <time.h>
-#include "cli/collect/links.h"
 #include "log/path.h"
 
 enum { MACHINE_ID_CHARS = 32 };
@@ -70,8 +70,8 @@ static void check_folder(struct check *k, const char *path, bool is_top)
 bool rw_collect_check_journal_folder(struct rw_collector *c, uint64_t *ret_stamp)
 {
     struct check k = {.c = c};
-    if (c->journal.folder)
-        check_folder(&k, c->journal.folder, true);
+    if (c->o.journal_folder)
+        check_folder(&k, c->o.journal_folder, true);
     *ret_stamp = k.stamp;
     return !k.is_refused;
 }

@@ -300,7 +300,7 @@ static void check_driver(struct rw_collector *c, const char *folder)
     const struct rw_str driver =
         rc ? RW_STR_NULL : rw_collect_docker_driver(rw_text_of(rw_slice(config.p, config.n)));
     if (driver.n > 0 && !rw_str_is(driver, "json-file") && !rw_str_is(driver, "none") &&
-        !(rw_str_is(driver, "journald") && c->journal.is_wanted)) {
+        !(rw_str_is(driver, "journald") && c->o.reads_journal)) {
         rw_collect_tell(c,
                         "the container %.12s is not read, because it uses the logging driver %.*s: "
                         "switch to json-file, or --exclude its directory",
@@ -320,7 +320,7 @@ static void list_folder(void *arg, const char *path, const char *names)
     if (!was_listed(l, rw_str(path)))
         rw_collect_fail(l->c, rw_map_put(&l->listed, rw_hash_str(rw_str(path)), l));
     DIR *folder = rw_collect_open_folder(l->c, path);
-    bool lacks_log = l->is_dockers && names && !l->c->only_looks;
+    bool lacks_log = l->is_dockers && names && !l->c->o.only_looks;
     for (const struct dirent *e; folder && (e = readdir(folder));) {
         see_name(l, dirfd(folder), e);
         lacks_log = lacks_log && !rw_name_ends(e->d_name, "-json.log");
@@ -346,15 +346,15 @@ void rw_collect_list(struct rw_collector *c)
 {
     struct listing l = {.c = c};
     const char *pattern;
-    for (size_t at = 0; (pattern = rw_collect_next_pattern(&c->patterns, &at));) {
+    for (size_t at = 0; (pattern = rw_collect_next_pattern(&c->o.patterns, &at));) {
         if (pattern[0] == '!')
             continue;
         l.pattern = rw_collect_pattern_id(pattern);
-        l.is_new_pattern = !rw_collect_has_pattern(&c->earlier_patterns, l.pattern);
+        l.is_new_pattern = c->scan == 1 && !rw_collect_has_pattern(&c->earlier_patterns, l.pattern);
         l.has_matched = false;
         rw_collect_walk(c, pattern, list_folder, &l);
         if (!l.has_matched && c->scan == 1)
-            rw_collect_tell(c, "no file matches %s%s", pattern, c->exits ? "" : " yet");
+            rw_collect_tell(c, "no file matches %s%s", pattern, c->o.exits ? "" : " yet");
         c->has_skipped |= !l.has_matched && c->scan == 1;
     }
     track_entries(&l);

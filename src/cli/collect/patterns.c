@@ -79,13 +79,13 @@ static bool matches_exclusion(const struct rw_buf *patterns, const char *path)
 
 bool rw_collect_is_excluded(const struct rw_collector *c, const char *path)
 {
-    return matches_exclusion(&c->patterns, path);
+    return matches_exclusion(&c->o.patterns, path);
 }
 
 bool rw_collect_is_declared_text(const struct rw_collector *c, const struct rw_collect_trail *t)
 {
-    return matches_exclusion(&c->text_patterns, t->log->label) ||
-           matches_exclusion(&c->text_patterns, t->path);
+    return matches_exclusion(&c->o.text_patterns, t->log->label) ||
+           matches_exclusion(&c->o.text_patterns, t->path);
 }
 
 bool rw_collect_is_barred(const struct rw_collector *c, const struct rw_collect_log *log,
@@ -186,7 +186,7 @@ void rw_collect_walk(struct rw_collector *c, const char *pattern,
                      void (*each)(void *arg, const char *folder, const char *names), void *arg)
 {
     struct walk w = {.c = c, .each = each, .arg = arg};
-    (void)stat(c->state, &w.state);
+    (void)stat(c->o.state, &w.state);
     walk_on(&w, pattern);
 }
 

@@ -146,7 +146,7 @@ static bool is_complete(const struct rw_collector *c, const struct rw_collect_tr
 {
     if (t->content.ending)
         return !t->content.is_cut || rw_collect_is_quiet(c, t);
-    return (t->at.is_rotated || c->exits) && rw_collect_is_quiet(c, t) &&
+    return (t->at.is_rotated || c->o.exits) && rw_collect_is_quiet(c, t) &&
            !rw_collect_content_has_writer(&t->content);
 }
 
@@ -353,12 +353,12 @@ static void pause_reading(struct rw_collector *c, struct rw_collect_trail *t, bo
     } else if (t->at.is_finished) {
         rw_collect_put_down(c, t);
     } else {
-        const bool may_end = t->at.is_rotated || (c->exits && has_rest);
+        const bool may_end = t->at.is_rotated || (c->o.exits && has_rest);
         if (t->waits_for_piece || (may_end && !is_quiet))
             t->due_ms = c->now_ms + RECHECK_MS;
-        else if (t->at.is_rotated && (has_rest || t->is_gone) && !c->exits)
+        else if (t->at.is_rotated && (has_rest || t->is_gone) && !c->o.exits)
             t->due_ms = c->now_ms + RW_COLLECT_QUIET_MS;
-        if (c->exits && !has_rest)
+        if (c->o.exits && !has_rest)
             t->due_ms = 0;
         rw_collect_put_down(c, t);
     }

@@ -62,15 +62,15 @@ static void give_up(struct rw_collector *c, struct rw_collect_trail *t)
     if (rw_collect_behind(t)) {
         c->files_lost++;
         c->has_skipped = true;
-        rw_cli_note(c->cli,
-                    "%s was deleted or truncated, and no copy is found: it was read only up to "
-                    "byte %llu",
-                    t->path, position);
+        rw_collect_note(c,
+                        "%s was deleted or truncated, and no copy is found: it was read only up to "
+                        "byte %llu",
+                        t->path, position);
     } else if (may_have_grown && t->end_scan == 1) {
-        rw_cli_note(c->cli,
-                    "%s was deleted or truncated while no collector ran: all %llu bytes of its "
-                    "last known size were read",
-                    t->path, position);
+        rw_collect_note(c,
+                        "%s was deleted or truncated while no collector ran: all %llu bytes of its "
+                        "last known size were read",
+                        t->path, position);
     } else if (rw_collect_exists(t->log->path) && (may_have_grown || has_left_no_trace(c, t))) {
         rw_collect_tell(c,
                         "%s was truncated or replaced, and no copy of it is found: if it is "
@@ -110,7 +110,8 @@ static void look_after_lost(struct rw_collector *c)
         struct rw_collect_trail *t = c->trails[i];
         if (!t->log || !t->at.lost_ms)
             continue;
-        if (t->is_sought && ((c->exits && !c->wants_scan) || c->now_ms - t->grown_ms >= SOUGHT_MS))
+        if (t->is_sought &&
+            ((c->o.exits && !c->wants_scan) || c->now_ms - t->grown_ms >= SOUGHT_MS))
             give_up(c, t);
         else if (!t->is_sought && (!t->at.mark.first_n || wall_ms - t->at.lost_ms > REMEMBERED_MS))
             rw_collect_forget(c, t);
@@ -144,9 +145,6 @@ static int64_t list_and_decide(struct rw_collector *c)
     rw_collect_decide_all(c);
     for (size_t at = 0; (log = rw_map_next(&c->logs, &at));)
         log->is_new = false;
-    rw_buf_clear(&c->earlier_patterns);
-    rw_buf_add(&c->earlier_patterns, c->patterns.p, c->patterns.n);
-    rw_collect_fail(c, c->earlier_patterns.failed ? RW_E_NOMEM : RW_OK);
     return listing_us;
 }
 

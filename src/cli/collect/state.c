@@ -19,22 +19,22 @@ enum { STOP_DRAIN_MS = 2000 };
 
 int rw_collect_lock_state(struct rw_collector *c)
 {
-    for (char *slash = c->state; (slash = strchr(slash + 1, '/'));) {
+    for (char *slash = c->o.state; (slash = strchr(slash + 1, '/'));) {
         *slash = 0;
-        (void)mkdir(c->state, 0755); /* what is wrong is told by the last */
+        (void)mkdir(c->o.state, 0755); /* what is wrong is told by the last */
         *slash = '/';
     }
     /* The spool has lines that not everybody may read. */
-    int rc = mkdir(c->state, 0700) == 0 || errno == EEXIST ? RW_OK : rw_os_code(errno);
+    int rc = mkdir(c->o.state, 0700) == 0 || errno == EEXIST ? RW_OK : rw_os_code(errno);
     if (!rc)
-        rc = rw_file_lock_in(rw_os_env(), c->state, ".lock", &c->store.lock);
+        rc = rw_file_lock_in(rw_os_env(), c->o.state, ".lock", &c->store.lock);
     if (rc == RW_E_LOCKED)
-        return rw_cli_fail(c->cli, RW_EXIT_EXISTS,
-                           "let that collector read all files, or give this one another --state",
-                           "another collector uses %s", c->state);
-    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, "choose another directory with --state DIR",
-                            "%s cannot be written: %s", c->state, rw_code_text(rc))
-              : RW_EXIT_OK;
+        return rw_collect_give_up(
+            c, rc, "let that collector read all files, or give this one another --state",
+            "another collector uses %s", c->o.state);
+    return rc ? rw_collect_give_up(c, RW_E_IO, "choose another directory with --state DIR",
+                                   "%s cannot be written: %s", c->o.state, rw_code_text(rc))
+              : RW_OK;
 }
 
 /* ---- positions ---- */
@@ -110,7 +110,8 @@ static void sort_out_logs(struct rw_collector *c)
         const bool is_anothers = adopter && rw_collect_exists(t->log->path);
         if (adopter && !is_anothers)
             rw_collect_move_trail(c, t, adopter, t->path);
-        t->log->is_wanted = !is_anothers && rw_collect_has_pattern(&c->patterns, t->log->pattern) &&
+        t->log->is_wanted = !is_anothers &&
+                            rw_collect_has_pattern(&c->o.patterns, t->log->pattern) &&
                             !rw_collect_is_excluded(c, t->log->label);
         if (!t->log->is_wanted && !t->at.lost_ms && !rw_collect_exists(t->log->path) &&
             !rw_collect_exists(t->path))
@@ -126,7 +127,7 @@ static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
     s->has_earlier = true;
     s->earlier_end = head->spool_end;
     snprintf(s->earlier_topic, sizeof(s->earlier_topic), "%s", head->topic.p);
-    if (rw_str_is(head->topic, c->topic))
+    if (rw_str_is(head->topic, c->o.topic))
         c->rules = head->rules;
     const int rc = rw_collect_machines_read(&c->journal.machines, head->cursor);
     if (rc)
@@ -137,9 +138,9 @@ static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
         return RW_E_NOMEM;
     if (head->patterns.n > 0 && head->patterns.p[head->patterns.n - 1])
         return RW_E_CORRUPT;
-    if (c->only_looks)
-        rw_buf_add(&c->patterns, head->patterns.p, (size_t)head->patterns.n);
-    return c->earlier_patterns.failed || c->patterns.failed ? RW_E_NOMEM : RW_OK;
+    if (c->o.only_looks)
+        c->o.patterns = c->earlier_patterns;
+    return c->earlier_patterns.failed ? RW_E_NOMEM : RW_OK;
 }
 
 int rw_collect_load_state(struct rw_collector *c)
@@ -149,7 +150,7 @@ int rw_collect_load_state(struct rw_collector *c)
     struct rw_collect_head head;
     struct loading l = {.c = c};
     char hint[700];
-    int rc = rw_path_join(&path, c->state, "positions", NULL);
+    int rc = rw_path_join(&path, c->o.state, "positions", NULL);
     if (!rc)
         rc = rw_file_load(rw_os_env(), path.s, &file);
     if (!rc)
@@ -158,16 +159,16 @@ int rw_collect_load_state(struct rw_collector *c)
         rc = take_head(c, &head);
     rw_map_deinit(&l.serials);
     rw_buf_deinit(&file);
-    if (rc == RW_E_NOT_FOUND && c->only_looks)
-        return rw_cli_fail(c->cli, RW_EXIT_NOT_FOUND, "give the collector's --topic or --state",
-                           "no collector has run with the state directory %s", c->state);
-    snprintf(hint, sizeof(hint), ANEW_HINT, c->state);
+    if (rc == RW_E_NOT_FOUND && c->o.only_looks)
+        return rw_collect_give_up(c, rc, "give the collector's --topic or --state",
+                                  "no collector has run with the state directory %s", c->o.state);
+    snprintf(hint, sizeof(hint), ANEW_HINT, c->o.state);
     if (rc && rc != RW_E_NOT_FOUND)
-        return rw_cli_fail(
-            c->cli, RW_EXIT_FAILED, rc == RW_E_CORRUPT ? hint : NULL, "%s: %s", path.s,
-            rc == RW_E_UNSUPPORTED ? "it was written by a later version" : rw_code_text(rc));
+        return rw_collect_give_up(c, RW_E_IO, rc == RW_E_CORRUPT ? hint : NULL, "%s: %s", path.s,
+                                  rc == RW_E_UNSUPPORTED ? "it was written by a later version"
+                                                         : rw_code_text(rc));
     sort_out_logs(c);
-    return RW_EXIT_OK;
+    return RW_OK;
 }
 
 /* ---- the spool ---- */
@@ -179,48 +180,46 @@ static int cut_back(struct rw_collector *c)
     struct rw_lg_lane *lane;
     char hint[700];
     int rc = rw_lg_spool_lane(s->spool, s->earlier_topic, 0, &lane);
-    snprintf(hint, sizeof(hint), ANEW_HINT, c->state);
+    snprintf(hint, sizeof(hint), ANEW_HINT, c->o.state);
     if (!rc && lane->at.acked > s->earlier_end)
-        return rw_cli_fail(c->cli, RW_EXIT_FAILED, hint,
-                           "%s/positions is older than the spool beside it", c->state);
+        return rw_collect_give_up(c, RW_E_IO, hint,
+                                  "%s/positions is older than the spool beside it", c->o.state);
     if (!rc && rw_log_end(lane->log) < s->earlier_end) {
         lane->at.producer_id = RW_NO_PRODUCER_ID; /* new lines must not pass for those */
-        rw_cli_note(c->cli, "the spool in %s was corrupted or removed: its unsent lines are lost",
-                    c->state);
+        rw_collect_note(c, "the spool in %s was corrupted or removed: its unsent lines are lost",
+                        c->o.state);
     }
     if (!rc)
         rc = rw_lg_lane_truncate(lane, s->earlier_end);
     if (!rc && lane->at.inherited_end) /* before lines are added that a clone does not have */
         rc = rw_lg_lane_save(lane, true);
-    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "the spool in %s: %s", c->state,
-                            rw_code_text(rc))
-              : RW_EXIT_OK;
+    return rc;
 }
 
 int rw_collect_open_spool(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
     struct rw_lg_spool_options o = {.name = "spool",
-                                    .bytes = s->spool_bytes_max,
+                                    .bytes = c->o.spool_bytes_max,
                                     .overflow = RW_LG_SPOOL_BLOCK,
                                     .is_committed_by_owner = true};
     struct rw_vfs *vfs = rw_os_env()->vfs;
-    snprintf(o.dir, sizeof(o.dir), "%s", c->state);
+    snprintf(o.dir, sizeof(o.dir), "%s", c->o.state);
     int rc = rw_lg_spool_open(rw_os_env(), &o, &s->spool, NULL);
-    const int exit_code = !rc && s->has_earlier ? cut_back(c) : RW_EXIT_OK;
-    if (exit_code != RW_EXIT_OK)
-        return exit_code;
+    if (!rc && s->has_earlier)
+        rc = cut_back(c);
     if (!rc)
-        rc = rw_lg_spool_lane(s->spool, c->topic, 0, &s->lane);
+        rc = rw_lg_spool_lane(s->spool, c->o.topic, 0, &s->lane);
     if (!rc) /* the names of the lane and of its file `shipped` have to last */
         rc = vfs->ops->sync_dir(vfs, rw_log_dir(s->lane->log));
     if (!rc)
         rc = vfs->ops->sync_dir(vfs, s->spool->path);
-    if (rc)
-        return rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "the spool in %s: %s", c->state,
-                           rw_code_text(rc));
-    s->spool_bytes_max = s->spool->o.bytes;
-    return RW_EXIT_OK;
+    if (!rc)
+        c->o.spool_bytes_max = s->spool->o.bytes;
+    else if (!c->o.err->text[0])
+        return rw_collect_give_up(c, RW_E_IO, NULL, "the spool in %s: %s", c->o.state,
+                                  rw_code_text(rc));
+    return rc;
 }
 
 void rw_collect_close_store(struct rw_collector *c)

@@ -15,8 +15,10 @@
 enum { FIRST_AGAIN_S = 1, AGAIN_S = 60, BATCH_BYTES_DEFAULT = 1000000 };
 
 struct rw_collect_topic {
+    const struct rw_collector *c; /* only its options, which the thread may read */
     const char *name;
-    struct rw_cli_client client;
+    struct rw_admin admin;
+    struct rw_client_err err;
     pthread_t thread;
     bool has_thread, has_existed;
     _Atomic bool stops;
@@ -33,25 +35,25 @@ static int create(struct rw_collect_topic *t, struct rw_arena *arena)
     const struct rw_topic_spec topic = {rw_str(t->name), -1, -1, &search, 1};
     struct rw_topic *made;
     void *response;
-    int rc = rw_admin_ask(&t->client.admin, RW_CONTROLLER,
-                          rw_build_create_topics(arena, &topic, 1, false), &response);
+    int rc = rw_admin_ask(&t->admin, RW_CONTROLLER, rw_build_create_topics(arena, &topic, 1, false),
+                          &response);
     const struct rw_create_topics_response *m = rc ? NULL : response;
     if (m && m->n_topics == 1 && m->topics->error_code && rw_kerr_retriable(m->topics->error_code))
-        return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s cannot be created yet: %s",
-                              t->name, rw_kerr_name(m->topics->error_code));
-    if (rc || (rc = rw_cluster_get_topic(t->client.cluster, t->name, true, &made, &t->client.err)))
+        return rw_client_fail(&t->err, RW_E_TIMEOUT, "topic %s cannot be created yet: %s", t->name,
+                              rw_kerr_name(m->topics->error_code));
+    if (rc || (rc = rw_cluster_get_topic(t->admin.cluster, t->name, true, &made, &t->err)))
         return rc;
     if (m && m->n_topics == 1 && m->topics->error_code != RW_KERR_TOPIC_ALREADY_EXISTS)
-        rw_cli_note(t->client.cli, "created the topic %s, which has no masking rules", t->name);
+        rw_collect_note(t->c, "created the topic %s, which has no masking rules", t->name);
     return RW_OK;
 }
 
 /* Made again, it would lack its masks, and stand in the way of its restore. */
 static int miss(struct rw_collect_topic *t)
 {
-    t->client.err = (struct rw_client_err){0};
+    t->err = (struct rw_client_err){0};
     return rw_client_fail(
-        &t->client.err, RW_E_NOT_FOUND,
+        &t->err, RW_E_NOT_FOUND,
         "topic %s no longer exists: restore it, or recreate it with its masking rules", t->name);
 }
 
@@ -61,8 +63,8 @@ static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct r
     int64_t value;
     if (rw_str_is(name, "cleanup.policy") && text.n > 0 &&
         memmem(text.p, (size_t)text.n, "compact", strlen("compact")))
-        return rw_client_fail(&t->client.err, RW_E_INVAL,
-                              "topic %s is compacted, and lines have no key", t->name);
+        return rw_client_fail(&t->err, RW_E_INVAL, "topic %s is compacted, and lines have no key",
+                              t->name);
     if (text.n <= 0 || !rw_units_parse_int(text, &value))
         return RW_OK;
     value = value < 0 ? -1 : value;
@@ -87,11 +89,11 @@ static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
     const struct rw_settings_query query = {RW_OF_TOPIC(t->name), keys,
                                             sizeof(keys) / sizeof(*keys)};
     const struct rw_describe_configs_response_resource *all = NULL;
-    int rc = rw_admin_ask_settings(&t->client.admin, RW_ANY_NODE, query, arena, &all);
+    int rc = rw_admin_ask_settings(&t->admin, RW_ANY_NODE, query, arena, &all);
     if (rc)
         return rc;
     if (all->error_code && rw_kerr_retriable(all->error_code))
-        return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s is not known yet", t->name);
+        return rw_client_fail(&t->err, RW_E_TIMEOUT, "topic %s is not known yet", t->name);
     for (int32_t i = 0; i < all->n_configs && !rc; i++)
         rc = take_setting(t, all->configs[i].name, all->configs[i].value, rules);
     return rc;
@@ -100,15 +102,14 @@ static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
 static int ask_broker(struct rw_collect_topic *t)
 {
     struct rw_collect_rules rules = {.batch_bytes_max = BATCH_BYTES_DEFAULT, .has_existed = 1};
-    struct rw_cluster *cluster = t->client.cluster;
+    struct rw_cluster *cluster = t->admin.cluster;
     struct rw_topic *topic;
     struct rw_arena arena;
     rw_arena_init(&arena, 0);
-    t->client.err = (struct rw_client_err){0};
-    int rc =
-        t->has_existed ? rw_cluster_refresh(cluster, &t->name, 1, false, &t->client.err) : RW_OK;
+    t->err = (struct rw_client_err){0};
+    int rc = t->has_existed ? rw_cluster_refresh(cluster, &t->name, 1, false, &t->err) : RW_OK;
     if (!rc)
-        rc = rw_cluster_get_topic(cluster, t->name, false, &topic, &t->client.err);
+        rc = rw_cluster_get_topic(cluster, t->name, false, &topic, &t->err);
     if (rc == RW_E_NOT_FOUND)
         rc = t->has_existed ? miss(t) : create(t, &arena);
     t->has_existed |= !rc;
@@ -149,50 +150,40 @@ static void *keep_asking(void *arg)
     for (int told = RW_OK; pause_asking(t);) {
         const int rc = ask_broker(t);
         if (rc && rc != told && rc != RW_E_CANCELED && !rw_code_is_connection(rc))
-            rw_cli_note(t->client.cli, "%s", t->client.err.text);
+            rw_collect_note(t->c, "%s", t->err.text);
         told = rc;
     }
     return NULL;
 }
 
-static struct rw_collect_topic *topic_new(const char *name)
+int rw_collect_topic_open(struct rw_collector *c, struct rw_cluster *cluster)
 {
     pthread_condattr_t monotonic;
-    struct rw_collect_topic *t = rw_zalloc(sizeof(*t));
+    struct rw_collect_topic *t = c->asker = rw_zalloc(sizeof(*t));
     if (!t)
-        return NULL;
-    t->name = name;
+        return RW_E_NOMEM;
+    t->c = c;
+    t->name = c->o.topic;
+    t->admin = (struct rw_admin){cluster, &t->err, c->o.note, .tell_arg = c->o.arg};
     pthread_mutex_init(&t->lock, NULL);
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&t->stopping, &monotonic);
     pthread_condattr_destroy(&monotonic);
-    return t;
-}
-
-int rw_collect_topic_open(struct rw_collector *c)
-{
-    struct rw_collect_topic *t = c->asker = topic_new(c->topic);
-    if (!t)
-        return rw_cli_out_of_memory(c->cli);
-    const int exit_code = rw_cli_client_init(&t->client, c->cli, 0);
-    if (exit_code != RW_EXIT_OK)
-        return exit_code;
-    t->client.cluster->deadline_us = INT64_MAX; /* --timeout is for each request */
+    cluster->deadline_us = INT64_MAX; /* --timeout is for each request */
     t->has_existed = c->rules.has_existed;
     const int rc = ask_broker(t);
     const bool is_lasting =
         rc == RW_E_AUTH || rc == RW_E_INVAL || (rc == RW_E_NOT_FOUND && !t->has_existed);
-    if (is_lasting || rc == RW_E_CANCELED || (rc && c->exits))
-        return rw_cli_client_fail(&t->client, rc);
+    if (is_lasting || rc == RW_E_CANCELED || (rc && c->o.exits))
+        return rw_collect_give_up(c, rc, t->err.hint, "%s", t->err.text);
     if (rc)
-        rw_cli_note(c->cli, "lines wait in the spool: %s", t->client.err.text);
-    t->client.admin.tell = NULL; /* the thread tells of each failure only once */
-    t->client.dialer.canceled = stops;
-    t->client.dialer.canceled_arg = t;
+        rw_collect_note(c, "lines wait in the spool: %s", t->err.text);
+    t->admin.tell = NULL; /* the thread tells of each failure only once */
+    cluster->dialer->canceled = stops;
+    cluster->dialer->canceled_arg = t;
     t->has_thread = rw_lg_start_thread(&t->thread, keep_asking, t) == RW_OK;
-    return t->has_thread ? RW_EXIT_OK
-                         : rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "cannot start a thread");
+    return t->has_thread ? RW_OK : rw_collect_give_up(c, RW_E_LIMIT, NULL, "cannot start a thread");
 }
 
 bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules)
@@ -217,7 +208,8 @@ void rw_collect_topic_close(struct rw_collector *c)
     pthread_mutex_unlock(&t->lock);
     if (t->has_thread)
         pthread_join(t->thread, NULL);
-    rw_cli_client_deinit(&t->client);
+    t->admin.cluster->dialer->canceled = c->o.should_stop;
+    t->admin.cluster->dialer->canceled_arg = c->o.arg;
     pthread_cond_destroy(&t->stopping);
     pthread_mutex_destroy(&t->lock);
     rw_free(t);

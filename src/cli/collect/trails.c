@@ -10,6 +10,26 @@ void rw_collect_fail(struct rw_collector *c, int rc)
     c->failure = c->failure ? c->failure : rc;
 }
 
+void rw_collect_note(const struct rw_collector *c, const char *format, ...)
+{
+    char text[1000];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    c->o.note(c->o.arg, text);
+}
+
+int rw_collect_give_up(struct rw_collector *c, int code, const char *hint, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(c->o.err->text, sizeof(c->o.err->text), format, args);
+    va_end(args);
+    snprintf(c->o.err->hint, sizeof(c->o.err->hint), "%s", hint ? hint : "");
+    return code;
+}
+
 static bool is_any(const void *item, const void *key)
 {
     (void)item;
@@ -31,7 +51,7 @@ bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
     if (c->told.n == TOLD_MAX)
         rw_map_deinit(&c->told);
     rw_collect_fail(c, rw_map_put(&c->told, hash, c));
-    rw_cli_note(c->cli, "%s", text);
+    c->o.note(c->o.arg, text);
     return true;
 }
 

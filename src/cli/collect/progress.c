@@ -1,23 +1,12 @@
-/* How far behind each log is: for people, as JSON, and for Prometheus. */
-#include "base/human.h"
-#include "base/json.h"
+/* How far behind each log is: for --status, and for Prometheus. */
 #include "base/utf8.h"
 #include "cli/collect/collect.h"
-#include "cli/table.h"
 #include "log/path.h"
 #include "os/os.h"
 
-/* All trails with one label. */
-struct row {
-    const char *label;
-    uint64_t behind;
-    int files;           /* that are not read to their end */
-    const char *problem; /* may be NULL */
-};
-
-static bool next_row(const struct rw_collector *c, size_t *at, struct row *ret_row)
+bool rw_collector_next_lag(const struct rw_collector *c, size_t *at, struct rw_collect_lag *ret)
 {
-    struct row row = {0};
+    struct rw_collect_lag row = {0};
     for (; *at < c->n_trails; ++*at) {
         const struct rw_collect_trail *t = c->trails[*at];
         if (!rw_collect_has_file(t) || !t->log->is_wanted)
@@ -30,68 +19,21 @@ static bool next_row(const struct rw_collector *c, size_t *at, struct row *ret_r
         row.files += rw_collect_behind(t) > 0;
         row.problem = problem ? problem : row.problem;
     }
-    *ret_row = row;
+    *ret = row;
     return row.label != NULL;
 }
 
-/* ---- --status ---- */
-
 /* The running collector has the spool's lock, so this looks at its file `shipped`. */
-static int64_t lines_in_spool(const struct rw_collector *c)
+int64_t rw_collector_spooled_lines(const struct rw_collector *c, const char **ret_topic)
 {
     struct rw_path path;
     struct rw_lg_shipped shipped = {0};
-    snprintf(path.s, sizeof(path.s), "%s/spool/%s-0/shipped", c->state, c->store.earlier_topic);
+    *ret_topic = c->store.earlier_topic;
+    snprintf(path.s, sizeof(path.s), "%s/spool/%s-0/shipped", c->o.state, c->store.earlier_topic);
     const int rc = rw_lg_slot_read(rw_os_env(), path.s, &shipped, sizeof(shipped));
     if (rc && rc != RW_E_NOT_FOUND)
         return -1;
     return shipped.acked < c->store.earlier_end ? c->store.earlier_end - shipped.acked : 0;
-}
-
-static void print_json(struct rw_collector *c)
-{
-    struct row row;
-    struct rw_json j = rw_json_begin_object(rw_cli_out(c->cli), 2);
-    rw_json_cstr(&j, "topic", c->store.earlier_topic);
-    rw_json_known(&j, "spool_lines", lines_in_spool(c));
-    rw_json_array(&j, "logs");
-    for (size_t at = 0; next_row(c, &at, &row);) {
-        rw_json_object(&j, NULL);
-        rw_json_cstr(&j, "filename", row.label);
-        rw_json_uint(&j, "behind_bytes", row.behind);
-        rw_json_int(&j, "behind_files", row.files);
-        rw_json_cstr(&j, "problem", row.problem);
-        rw_json_end(&j);
-    }
-    rw_json_end(&j);
-    rw_json_finish(&j);
-}
-
-void rw_collect_print_status(struct rw_collector *c)
-{
-    struct rw_table table;
-    struct row row;
-    char bytes[RW_HUMAN_SIZE];
-    if (rw_cli_json(c->cli)) {
-        print_json(c);
-        return;
-    }
-    rw_table_init(&table, (const char *const[]){"LOG", ">BEHIND", ">IN FILES", "PROBLEM", NULL});
-    for (size_t at = 0; next_row(c, &at, &row);) {
-        rw_table_cell(&table, "%s", row.label);
-        if (rw_cli_plain(c->cli))
-            rw_table_cell(&table, "%llu", (unsigned long long)row.behind);
-        else
-            rw_table_cell(&table, "%s", rw_human_bytes(bytes, row.behind));
-        rw_table_cell(&table, "%d", row.files);
-        rw_table_cell(&table, "%s", row.problem ? row.problem : "-");
-    }
-    rw_cli_print_table(c->cli, &table);
-    rw_table_deinit(&table);
-    const int64_t waiting = lines_in_spool(c);
-    if (rw_cli_flush(c->cli) == RW_OK && waiting >= 0)
-        rw_cli_note(c->cli, "%lld lines wait in the spool for topic %s", (long long)waiting,
-                    c->store.earlier_topic);
 }
 
 /* ---- metrics ---- */
@@ -149,12 +91,12 @@ static void put_spool(struct rw_collector *c, struct rw_buf *out)
 
 void rw_collect_put_metrics(struct rw_collector *c, struct rw_buf *out)
 {
-    struct row row;
+    struct rw_collect_lag row;
     put_head(out, "behind_bytes", "Unread bytes of a log and its rotated files.");
-    for (size_t at = 0; next_row(c, &at, &row);)
+    for (size_t at = 0; rw_collector_next_lag(c, &at, &row);)
         put_of_log(out, "behind_bytes", row.label, row.behind);
     put_head(out, "unreadable", "1 for each log that cannot be read, or is not text.");
-    for (size_t at = 0; next_row(c, &at, &row);)
+    for (size_t at = 0; rw_collector_next_lag(c, &at, &row);)
         if (row.problem)
             put_of_log(out, "unreadable", row.label, 1);
     if (c->journal.has_failed)
