@@ -2,7 +2,6 @@
 #include "cli/collect/collect.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 #include "line/text.h"
 
@@ -23,17 +22,13 @@ void rw_collect_see_machine(struct rw_collector *c, struct rw_str id)
 
 static int start_census(struct rw_collector *c)
 {
-    struct rw_collect_journal *j = &c->journal;
     const char *const argv[] = {
         "journalctl", "--field=_MACHINE_ID", "--quiet",           "--no-pager",
         "--merge",    "--directory",         c->o.journal_folder, NULL};
     uint64_t stamp;
-    if (!rw_collect_check_journal_folder(c, &stamp))
-        return RW_COLLECT_REFUSED;
-    const int rc = rw_collect_child_start(&j->census.child, argv, -1);
-    if (!rc)
-        (void)fcntl(j->census.child.output, F_SETFL, O_NONBLOCK);
-    return rc;
+    return rw_collect_check_journal_folder(c, &stamp)
+               ? rw_collect_child_start(&c->journal.census.child, argv, -1)
+               : RW_COLLECT_REFUSED;
 }
 
 /* RW_E_AGAIN: more will come. */

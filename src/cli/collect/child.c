@@ -33,6 +33,8 @@ int rw_collect_child_start(struct rw_collect_child *child, const char *const *ar
     if (pipe2(ends, O_CLOEXEC) != 0)
         return rw_os_code(errno);
     (void)fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES); /* a smaller one is only slower */
+    if (input < 0)
+        (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
     const pid_t parent = getpid(), pid = fork();
     if (pid == 0)
         become(argv, input, ends[1], parent);

@@ -182,6 +182,7 @@ int rw_collect_give_up(struct rw_collector *c, int code, const char *hint, const
 /* Says it once in the life of the process. True: that was now. */
 bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+bool rw_collect_has_hash(const struct rw_map *map, uint64_t hash);
 void rw_collect_fail(struct rw_collector *c, int rc);
 struct rw_collect_log *rw_collect_find_log(struct rw_collector *c, const char *path);
 struct rw_collect_log *rw_collect_add_log(struct rw_collector *c, const char *path,

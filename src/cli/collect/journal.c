@@ -7,7 +7,6 @@
  * Several machines take turns at all this, and none is followed (collect/machines.h).
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 #include "cli/collect/collect.h"
 #include "line/text.h"
@@ -84,8 +83,6 @@ static void start_journalctl(struct rw_collector *c)
     const int rc = rw_collect_child_start(&j->child, argv, -1);
     if (rc)
         fail_journal(c, rc);
-    else
-        (void)fcntl(j->child.output, F_SETFL, O_NONBLOCK);
     j->has_ended = rc && c->o.exits;
 }
 

@@ -275,18 +275,6 @@ static void see_name(struct listing *l, int folder, const struct dirent *e)
 
 /* ---- folders ---- */
 
-static bool is_any(const void *item, const void *key)
-{
-    (void)item;
-    (void)key;
-    return true;
-}
-
-static bool was_listed(const struct listing *l, struct rw_str folder)
-{
-    return rw_map_get(&l->listed, rw_hash_str(folder), is_any, NULL);
-}
-
 /* Docker makes a container's log when it first starts, and only with the driver json-file. */
 static void check_driver(struct rw_collector *c, const char *folder)
 {
@@ -317,7 +305,7 @@ static void list_folder(void *arg, const char *path, const char *names)
     l->folder = path;
     l->names = names;
     l->is_dockers = rw_collect_is_container_id(rw_collect_name_of(path));
-    if (!was_listed(l, rw_str(path)))
+    if (!rw_collect_has_hash(&l->listed, rw_hash_str(rw_str(path))))
         rw_collect_fail(l->c, rw_map_put(&l->listed, rw_hash_str(rw_str(path)), l));
     DIR *folder = rw_collect_open_folder(l->c, path);
     bool lacks_log = l->is_dockers && names && !l->c->o.only_looks;
@@ -335,7 +323,7 @@ static void list_folder_of(struct listing *l, const char *path, bool again)
 {
     struct rw_path copy;
     const struct rw_str folder = rw_collect_folder_of(path);
-    if (was_listed(l, folder) && !again)
+    if (rw_collect_has_hash(&l->listed, rw_hash_str(folder)) && !again)
         return;
     snprintf(copy.s, sizeof(copy.s), "%.*s", folder.n, folder.p);
     list_folder(l, copy.s, NULL);

@@ -1,6 +1,7 @@
 /* The collector's life: it opens, runs a loop (scan, read, commit, wait), and closes. */
 #include <poll.h>
 #include "base/mem.h"
+#include "base/order.h"
 #include "cli/collect/collect.h"
 #include "os/machine.h"
 #include "os/notify.h"
@@ -28,11 +29,6 @@ static const struct rw_collect_rules usual_rules = {.retention_ms = 7 * 86400000
 struct loop {
     int64_t scan_ms, event_scan_ms, metrics_ms;
 };
-
-static int64_t earlier(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 static void read_clock(struct rw_collector *c)
 {
@@ -114,7 +110,7 @@ static void scan_if_due(struct rw_collector *c, struct loop *l)
         return;
     const int64_t cost_us = rw_collect_scan(c);
     const int64_t share = c->is_unsettled ? EVENT_SCAN_SHARE : SCAN_SHARE;
-    const int64_t pause_ms = earlier(cost_us * share / 1000, SCAN_MAX_MS);
+    const int64_t pause_ms = rw_min(cost_us * share / 1000, SCAN_MAX_MS);
     read_clock(c);
     l->scan_ms =
         c->o.exits ? INT64_MAX : c->now_ms + (pause_ms > SCAN_MIN_MS ? pause_ms : SCAN_MIN_MS);
@@ -147,7 +143,7 @@ static void wait_for_work(struct rw_collector *c, int64_t round_end_ms, int64_t 
         (void)poll(NULL, 0, (int)(round_end_ms - c->now_ms));
     read_clock(c);
     if (c->now_ms < until_ms && !should_stop(c))
-        (void)poll(sources, 2, (int)earlier(until_ms - c->now_ms, TICK_MS));
+        (void)poll(sources, 2, (int)rw_min(until_ms - c->now_ms, TICK_MS));
 }
 
 /* With --exit: false when all is read and committed. */
@@ -159,7 +155,7 @@ static bool go_round(struct rw_collector *c, struct loop *l)
     rw_collect_take_events(c);
     scan_if_due(c, l);
     int64_t next_ms = rw_collect_read_journal(c);
-    next_ms = earlier(next_ms, rw_collect_read_files(c));
+    next_ms = rw_min(next_ms, rw_collect_read_files(c));
     const bool has_more = next_ms <= c->now_ms && !c->store.is_full;
     if (!has_more || c->now_ms - c->store.committed_ms >= COMMIT_MS)
         rw_collect_commit(c);
@@ -170,13 +166,13 @@ static bool go_round(struct rw_collector *c, struct loop *l)
         l->metrics_ms = c->now_ms + TICK_MS;
     }
     if (c->wants_scan)
-        next_ms = earlier(next_ms, l->event_scan_ms);
+        next_ms = rw_min(next_ms, l->event_scan_ms);
     if (c->store.is_full)
         next_ms = c->now_ms;
     if (c->o.exits && next_ms == INT64_MAX)
         return false;
     if (!has_more)
-        wait_for_work(c, began_ms + ROUND_MS, earlier(next_ms, l->scan_ms));
+        wait_for_work(c, began_ms + ROUND_MS, rw_min(next_ms, l->scan_ms));
     return true;
 }
 

@@ -37,6 +37,11 @@ static bool is_any(const void *item, const void *key)
     return true;
 }
 
+bool rw_collect_has_hash(const struct rw_map *map, uint64_t hash)
+{
+    return rw_map_get(map, hash, is_any, NULL);
+}
+
 bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
 {
     enum { TOLD_MAX = 100000 };
@@ -46,7 +51,7 @@ bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     const uint64_t hash = rw_hash_str(rw_str(text));
-    if (rw_map_get(&c->told, hash, is_any, NULL))
+    if (rw_collect_has_hash(&c->told, hash))
         return false;
     if (c->told.n == TOLD_MAX)
         rw_map_deinit(&c->told);
@@ -171,7 +176,7 @@ void rw_collect_release_inode(struct rw_collector *c, struct rw_collect_trail *t
 
 bool rw_collect_knows_inode(struct rw_collector *c, uint64_t inode)
 {
-    return rw_map_get(&c->inodes, hash_of(inode), is_any, NULL);
+    return rw_collect_has_hash(&c->inodes, hash_of(inode));
 }
 
 static bool is_missed(const void *item, const void *key)
