@@ -20,9 +20,7 @@ cli_sources = files(
   'cluster/views.c',
   'backup/cmd_recover.c', 'backup/pins.c',
   'pipe/checkpoint.c', 'pipe/output.c', 'pipe/refused.c', 'pipe/line.c', 'pipe/import.c', 'pipe/group.c', 'pipe/source.c', 'pipe/cmd_pipe.c',
-  'collect/child.c', 'collect/links.c', 'collect/journal_folder.c', 'collect/census.c', 'collect/content.c', 'collect/trails.c', 'collect/watch.c', 'collect/targets.c', 'collect/zone_check.c', 'collect/patterns.c', 'collect/listing.c', 'collect/scan.c', 'collect/decide.c',
-  'collect/seek.c', 'collect/feed.c', 'collect/reading.c', 'collect/journal.c', 'collect/state.c', 'collect/commit.c', 'collect/topic.c',
-  'collect/progress.c', 'metrics_server.c', 'collect/run.c', 'collect/cmd_collect.c',
+  'metrics_server.c', 'collect/cmd_collect.c',
   'group/member.c', 'group/cmd_describe.c', 'group/cmd_change.c',
   'group/queues.c', 'admin/cmd_group_config.c',
   'admin/txn_survey.c', 'admin/cmd_txn.c',
@@ -62,7 +60,7 @@ protobuf_loader = declare_dependency(dependencies: [serde, dep_threads],
   link_with: static_library('rw_protobuf_loader', 'protobuf_loader.c', dependencies: [serde, dep_threads]))
 
 # What the commands are linked with; each command's author adds what it needs.
-cli_deps = [backup, base, wire, batch, log, client, pipe, mask, ingest, collect, search, broker, os_loop, os_store, protobuf_loader, serde, os_dial, os_files, rollway_lib, logger, dep_pcre2]
+cli_deps = [backup, base, wire, batch, log, client, pipe, mask, ingest, collector, search, broker, os_loop, os_store, protobuf_loader, serde, os_dial, os_files, rollway_lib, logger, dep_pcre2]
 
 cli_lib = static_library('rw_cli', cli_sources, cli_texts, include_directories: inc, dependencies: cli_deps)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps, include_directories: inc)

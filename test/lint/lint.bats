@@ -46,6 +46,21 @@ archive() {
     fails layers "src/base/one.c:8: base may not include log/"
 }
 
+@test "layering: a room may include more than its folder, but nothing of a later part" {
+    mkdir -p "$TREE/src/collect/engine"
+    printf '#include "%s"\n' os/os.h >"$TREE/src/collect/engine/a.c"
+    echo '#include <unistd.h>' >>"$TREE/src/collect/engine/a.c"
+    lint layers
+    [ "$status" = 0 ]
+    cp "$TREE/src/collect/engine/a.c" "$TREE/src/collect/a.c"
+    fails layers "src/collect/a.c:1: collect may not include os/"
+    fails layers "src/collect/a.c:2: collect may not include <unistd.h>"
+    echo '#include "cli/command.h"' >>"$TREE/src/collect/engine/a.c"
+    fails layers "src/collect/engine/a.c:3: collect may not include cli/"
+    echo 'room collect/engine: cli/' >>"$TREE/tools/lint/layers.txt"
+    fails parts "collect (clients and tools) may not include cli"
+}
+
 @test "layering: an operating system header outside os/" {
     echo '#include <unistd.h>' >>"$TREE/src/log/two.h"
     fails layers "log may not include <unistd.h>"

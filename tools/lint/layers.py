@@ -55,14 +55,16 @@ def main():
             name = m.group(2)
             first = name.split("/")[0]
             if m.group(1) == "<":
-                outside = headers.get("*", set()) | headers.get(folder, set())
-                if "*" not in headers.get(folder, set()) and name not in outside:
+                own = headers.get(folder, set()) | headers.get(room, set())
+                if "*" not in own and name not in own | headers.get("*", set()):
                     found.add(path, number, "%s may not include <%s>" % (folder, name))
             elif "/" not in name:
                 # A generated header lies in the build folder; one of ours is named in full.
                 if not os.path.exists(os.path.join(top, os.path.dirname(path), name)):
                     continue
                 found.add(path, number, 'write "%s/%s": includes start at src/' % (folder, name))
+            elif first + "/" in allowed.get(room, ()):
+                continue
             elif first != folder and first not in allowed[folder] and first != "rollway":
                 found.add(path, number, "%s may not include %s/ (layers.txt)" % (folder, first))
             elif room and first == folder and room_of(name) not in (None, room):

@@ -29,7 +29,9 @@ def check_order(found: common.Findings, top: str, part_of: dict[str, str]) -> No
     allowed, _, _ = layers.table(os.path.join(top, TABLE))
     order = list(part_of.values())
     for folder, part in part_of.items():
-        for other in sorted(allowed[folder] & part_of.keys()):
+        of_rooms = {other[:-1] for room in allowed if room.startswith(folder + "/")
+                    for other in allowed[room] if other.endswith("/")}
+        for other in sorted((allowed[folder] | of_rooms) & part_of.keys()):
             if order.index(part_of[other]) > order.index(part):
                 found.add(TABLE, 1, f"{folder} ({part}) may not include {other}, "
                                     f"which is in a later part ({part_of[other]})")

@@ -3,7 +3,7 @@
 #include <signal.h>
 #include "base/human.h"
 #include "base/json.h"
-#include "cli/collect/collector.h"
+#include "collect/engine/collector.h"
 #include "cli/commands.h"
 #include "cli/connect.h"
 #include "cli/metrics_server.h"

@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 #include "os/os.h"

@@ -1,7 +1,7 @@
 /* What a file says, whether it is compressed or not. */
 #pragma once
 
-#include "cli/collect/links.h"
+#include "collect/engine/links.h"
 #include "collect/positions.h"
 
 struct rw_collect_unpacking;

@@ -1,6 +1,6 @@
 /* journalctl follows every link in the folder that it is given, so those are judged for it. What
  * cannot be opened is left to journalctl, which says why. */
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 
 #include <fcntl.h>
 #include <time.h>

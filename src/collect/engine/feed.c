@@ -1,6 +1,6 @@
 /* The reader of lines with the command's options, and the labels of each log. */
 #include <stdlib.h>
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/labels.h"
 #include "line/time.h"
 #include "log/checkpoint.h"

@@ -5,7 +5,7 @@
  * most. An excluded file is read only as a sequel.
  */
 #include <fcntl.h>
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/labels.h"
 #include "log/path.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <sys/inotify.h>
 #include <unistd.h>
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 
 static void tell_shortage(struct rw_collector *c, const char *setting)
 {

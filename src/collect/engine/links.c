@@ -1,6 +1,6 @@
 /* See links.h. Each step is judged on a descriptor, so a name that is exchanged meanwhile cannot
  * make one file pass for another. */
-#include "cli/collect/links.h"
+#include "collect/engine/links.h"
 
 #include <errno.h>
 #include <fcntl.h>

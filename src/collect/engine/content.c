@@ -1,6 +1,6 @@
 /* gzip and zstd are read by their libraries, and rarer formats by their programs. A compressed file
  * keeps what was read last, because each read begins a little before the end of the one before. */
-#include "cli/collect/content.h"
+#include "collect/engine/content.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include <zstd.h>
 #include "base/assert.h"
 #include "base/mem.h"
-#include "cli/collect/child.h"
+#include "collect/engine/child.h"
 #include "log/path.h"
 #include "os/os.h"
 

@@ -2,7 +2,7 @@
  * now stays undecided, and is not read. */
 #include <stdlib.h>
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "log/path.h"
 
 struct inquiry {

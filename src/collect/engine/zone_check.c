@@ -1,5 +1,5 @@
 /* Reads the end of a log's files for collect/zone.h, and applies its verdict. */
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/zone.h"
 #include "line/text.h"
 

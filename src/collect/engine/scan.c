@@ -1,7 +1,7 @@
 /* A scan: lists the files, notices which trails have lost theirs, has the new ones decided, and
  * tells what is not found again. */
 #include <time.h>
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 
 enum {
     SEEKS_MAX = 3,               /* what one finds may be the reason for another */

@@ -1,6 +1,6 @@
 /* How far behind each log is: for --status, and for Prometheus. */
 #include "base/utf8.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "log/path.h"
 #include "os/os.h"
 

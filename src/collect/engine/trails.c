@@ -1,7 +1,7 @@
 /* The tables of logs and trails, and what can happen to a trail. */
 #include <stdlib.h>
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "line/text.h"
 #include "log/path.h"
 

@@ -2,7 +2,7 @@
 #include <poll.h>
 #include "base/mem.h"
 #include "base/order.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "os/machine.h"
 #include "os/notify.h"
 #include "os/socket_out.h"

@@ -8,7 +8,7 @@
  */
 #include <errno.h>
 #include <unistd.h>
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "line/text.h"
 
 enum { RESTART_MS = 5000, RESTART_AFTER_CHANGE_MS = 200 };

@@ -2,7 +2,7 @@
  * Reads the files that are due, one turn each, and a log's older files first. Every read begins
  * with the bytes before the position, so it proves by itself that the file was not truncated.
  */
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "log/path.h"
 
 enum { REVIEW_BYTES = 16 << 10, PARTS_MAX = 64, RECHECK_MS = 1000 };

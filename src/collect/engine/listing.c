@@ -7,7 +7,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/claims.h"
 #include "collect/labels.h"
 #include "line/text.h"

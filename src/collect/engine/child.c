@@ -1,5 +1,5 @@
 /* fork(), because posix_spawn() can not have the child end when the collector is killed. */
-#include "cli/collect/child.h"
+#include "collect/engine/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

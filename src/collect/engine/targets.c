@@ -1,7 +1,7 @@
 /* Finds the files that a symbolic link pointed to between two scans, as with cronolog. */
 #include <fcntl.h>
 #include <glob.h>
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/claims.h"
 #include "log/path.h"
 

@@ -10,7 +10,7 @@
  * them was sent. After it, they are in the spool, which a broker takes once (logger/spool/ship.h).
  */
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 #include "os/os.h"

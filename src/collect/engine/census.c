@@ -1,5 +1,5 @@
 /* Finds the machines in a folder of journals, by `journalctl --field`. */
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "base/crc32c.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/labels.h"
 #include "line/text.h"
 #include "log/path.h"

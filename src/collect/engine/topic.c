@@ -6,7 +6,7 @@
 #include "admin/topics.h"
 #include "base/mem.h"
 #include "base/units.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "client/admin/configure.h"
 #include "logger/process.h"
 #include "os/os.h"

@@ -4,9 +4,9 @@
 #include <dirent.h>
 #include <stdio.h>
 #include "base/map.h"
-#include "cli/collect/child.h"
-#include "cli/collect/collector.h"
-#include "cli/collect/content.h"
+#include "collect/engine/child.h"
+#include "collect/engine/collector.h"
+#include "collect/engine/content.h"
 #include "collect/machines.h"
 #include "collect/jobs.h"
 #include "collect/kinship.h"
