@@ -293,7 +293,7 @@ static bool matches_files(const struct rollway_log *log)
 {
     const struct rollway_log_options options = {.size = sizeof(options), .read_only = 1};
     struct rollway_log *now = NULL;
-    if (rollway_handle_open(log->dir, &options, &now))
+    if (rollway_handle_open(log->dir, &options, &now) || !now)
         return false;
     const bool matches = rw_log_start(now->log) == rw_log_start(log->log) &&
                          rw_log_end(now->log) == rw_log_end(log->log) &&
