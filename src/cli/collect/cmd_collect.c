@@ -106,7 +106,7 @@ struct output {
     struct rw_metrics_server *server;
 };
 
-static void note(void *output, const char *text)
+static void print_note(void *output, const char *text)
 {
     rw_cli_note(((struct output *)output)->cli, "%s", text);
 }
@@ -116,7 +116,7 @@ static void publish_metrics(void *output, struct rw_buf take_text)
     rw_metrics_server_update(((struct output *)output)->server, take_text);
 }
 
-static int fail(struct rw_cli *cli, int rc, const struct rw_collect_err *err)
+static int print_failure(struct rw_cli *cli, int rc, const struct rw_collect_err *err)
 {
     if (rc == RW_E_CANCELED && rw_cli_interrupted())
         return RW_EXIT_INTERRUPTED;
@@ -183,7 +183,7 @@ static int show_status(struct rw_cli *cli, const struct rw_collect_options *o)
         return rw_cli_usage(cli, "--status takes only the collector's --topic or --state");
     const int rc = rw_collector_open(o, &c);
     if (rc)
-        return fail(cli, rc, o->err);
+        return print_failure(cli, rc, o->err);
     (rw_cli_json(cli) ? print_json : print_table)(cli, c);
     rw_collector_close(c);
     return RW_EXIT_OK;
@@ -200,13 +200,14 @@ static int collect(struct rw_cli *cli, struct rw_collect_options *o, struct outp
         return exit_code;
     int rc = rw_collector_open(o, &c);
     if (rc)
-        return rc == RW_E_INVAL ? rw_cli_usage(cli, "%s", o->err->text) : fail(cli, rc, o->err);
+        return rc == RW_E_INVAL ? rw_cli_usage(cli, "%s", o->err->text)
+                                : print_failure(cli, rc, o->err);
     if (o->metrics)
         exit_code = rw_metrics_server_open(cli, rw_cli_string(cli, "metrics", NULL), &out->server);
     if (exit_code == RW_EXIT_OK)
         exit_code = rw_cli_client_init(&client, cli, 0);
     if (exit_code == RW_EXIT_OK && (rc = rw_collector_run(c, client.cluster, &is_partial)))
-        exit_code = fail(cli, rc, o->err);
+        exit_code = print_failure(cli, rc, o->err);
     rw_metrics_server_close(out->server);
     rw_collector_close(c);
     rw_cli_client_deinit(&client);
@@ -223,7 +224,7 @@ static int run_collect(struct rw_cli *cli)
                                    .exits = rw_cli_has(cli, "exit"),
                                    .only_looks = rw_cli_has(cli, "status"),
                                    .err = &err,
-                                   .note = note,
+                                   .note = print_note,
                                    .should_stop = rw_cli_should_stop,
                                    .metrics = rw_cli_has(cli, "metrics") ? publish_metrics : NULL,
                                    .arg = &out};
