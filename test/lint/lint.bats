@@ -46,6 +46,21 @@ archive() {
     fails layers "src/base/one.c:8: base may not include log/"
 }
 
+@test "layering: a room may include more than its folder, but nothing of a later part" {
+    mkdir -p "$TREE/src/collect/engine"
+    printf '#include "%s"\n' os/os.h >"$TREE/src/collect/engine/a.c"
+    echo '#include <unistd.h>' >>"$TREE/src/collect/engine/a.c"
+    lint layers
+    [ "$status" = 0 ]
+    cp "$TREE/src/collect/engine/a.c" "$TREE/src/collect/a.c"
+    fails layers "src/collect/a.c:1: collect may not include os/"
+    fails layers "src/collect/a.c:2: collect may not include <unistd.h>"
+    echo '#include "cli/command.h"' >>"$TREE/src/collect/engine/a.c"
+    fails layers "src/collect/engine/a.c:3: collect may not include cli/"
+    echo 'room collect/engine: cli/' >>"$TREE/tools/lint/layers.txt"
+    fails parts "collect (clients and tools) may not include cli"
+}
+
 @test "layering: an operating system header outside os/" {
     echo '#include <unistd.h>' >>"$TREE/src/log/two.h"
     fails layers "log may not include <unistd.h>"
@@ -220,6 +235,34 @@ objects() {
     done
     sed -i 's/bool read_only;/bool read_only, is_odd;/' "$TREE/src/log/handle.h"
     fails owners "13 boolean fields"
+}
+
+@test "circles: a layer of the storage engine calls a higher one" {
+    mkdir -p "$TREE"/src/log/{state,write}
+    echo 'void low(void) {}' >"$TREE/src/log/state/a.c"
+    echo 'void low(void); void high(void) { low(); }' >"$TREE/src/log/write/b.c"
+    objects log/state/a.c log/write/b.c
+    lint circles
+    [ "$status" = 0 ]
+    echo 'void high(void); void low(void) { high(); }' >"$TREE/src/log/state/a.c"
+    echo 'void high(void) {}' >"$TREE/src/log/write/b.c"
+    objects log/state/a.c log/write/b.c
+    fails circles "may not call log/write (layers.txt): log/state/a.c uses high"
+}
+
+@test "circles: among the files at the top of a folder, only if it is strict" {
+    mkdir -p "$TREE/src/x"
+    echo 'void b(void); void a(void) { b(); }' >"$TREE/src/x/a.c"
+    echo 'void a(void); void b(void) { a(); }' >"$TREE/src/x/b.c"
+    objects x/a.c x/b.c
+    lint circles
+    [ "$status" = 0 ]
+    echo 'strict y x' >>"$TREE/tools/lint/layers.txt"
+    fails circles "x/a.c uses b; x/b.c uses a"
+    echo 'void b(void) {}' >"$TREE/src/x/b.c"
+    objects x/a.c x/b.c
+    lint circles
+    [ "$status" = 0 ]
 }
 
 @test "clang-tidy: a null pointer in a new file, not in an unchecked one" {

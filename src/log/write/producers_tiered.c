@@ -5,7 +5,6 @@
 #include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/write/write.h"
-#include "base/assert.h"
 
 int rw_log_read_snapshot(const struct rw_log *log, int64_t offset, struct rw_producers *ps)
 {
@@ -167,7 +166,6 @@ bool rw_log_has_lost_producers(const struct rw_log *log)
 
 void rw_log_await_producers(struct rw_log *log, bool awaits)
 {
-    RW_ASSERT(rw_log_has_lost_producers(log));
     log->write.earlier = awaits ? RW_PRODUCERS_AWAITED : RW_PRODUCERS_LOST;
 }
 

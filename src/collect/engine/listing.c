@@ -7,7 +7,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "collect/claims.h"
 #include "collect/labels.h"
 #include "line/text.h"
@@ -275,18 +275,6 @@ static void see_name(struct listing *l, int folder, const struct dirent *e)
 
 /* ---- folders ---- */
 
-static bool is_any(const void *item, const void *key)
-{
-    (void)item;
-    (void)key;
-    return true;
-}
-
-static bool was_listed(const struct listing *l, struct rw_str folder)
-{
-    return rw_map_get(&l->listed, rw_hash_str(folder), is_any, NULL);
-}
-
 /* Docker makes a container's log when it first starts, and only with the driver json-file. */
 static void check_driver(struct rw_collector *c, const char *folder)
 {
@@ -300,7 +288,7 @@ static void check_driver(struct rw_collector *c, const char *folder)
     const struct rw_str driver =
         rc ? RW_STR_NULL : rw_collect_docker_driver(rw_text_of(rw_slice(config.p, config.n)));
     if (driver.n > 0 && !rw_str_is(driver, "json-file") && !rw_str_is(driver, "none") &&
-        !(rw_str_is(driver, "journald") && c->journal.is_wanted)) {
+        !(rw_str_is(driver, "journald") && c->o.reads_journal)) {
         rw_collect_tell(c,
                         "the container %.12s is not read, because it uses the logging driver %.*s: "
                         "switch to json-file, or --exclude its directory",
@@ -317,10 +305,10 @@ static void list_folder(void *arg, const char *path, const char *names)
     l->folder = path;
     l->names = names;
     l->is_dockers = rw_collect_is_container_id(rw_collect_name_of(path));
-    if (!was_listed(l, rw_str(path)))
+    if (!rw_collect_has_hash(&l->listed, rw_hash_str(rw_str(path))))
         rw_collect_fail(l->c, rw_map_put(&l->listed, rw_hash_str(rw_str(path)), l));
     DIR *folder = rw_collect_open_folder(l->c, path);
-    bool lacks_log = l->is_dockers && names && !l->c->only_looks;
+    bool lacks_log = l->is_dockers && names && !l->c->o.only_looks;
     for (const struct dirent *e; folder && (e = readdir(folder));) {
         see_name(l, dirfd(folder), e);
         lacks_log = lacks_log && !rw_name_ends(e->d_name, "-json.log");
@@ -335,7 +323,7 @@ static void list_folder_of(struct listing *l, const char *path, bool again)
 {
     struct rw_path copy;
     const struct rw_str folder = rw_collect_folder_of(path);
-    if (was_listed(l, folder) && !again)
+    if (rw_collect_has_hash(&l->listed, rw_hash_str(folder)) && !again)
         return;
     snprintf(copy.s, sizeof(copy.s), "%.*s", folder.n, folder.p);
     list_folder(l, copy.s, NULL);
@@ -346,15 +334,15 @@ void rw_collect_list(struct rw_collector *c)
 {
     struct listing l = {.c = c};
     const char *pattern;
-    for (size_t at = 0; (pattern = rw_collect_next_pattern(&c->patterns, &at));) {
+    for (size_t at = 0; (pattern = rw_collect_next_pattern(&c->o.patterns, &at));) {
         if (pattern[0] == '!')
             continue;
         l.pattern = rw_collect_pattern_id(pattern);
-        l.is_new_pattern = !rw_collect_has_pattern(&c->earlier_patterns, l.pattern);
+        l.is_new_pattern = c->scan == 1 && !rw_collect_has_pattern(&c->earlier_patterns, l.pattern);
         l.has_matched = false;
         rw_collect_walk(c, pattern, list_folder, &l);
         if (!l.has_matched && c->scan == 1)
-            rw_collect_tell(c, "no file matches %s%s", pattern, c->exits ? "" : " yet");
+            rw_collect_tell(c, "no file matches %s%s", pattern, c->o.exits ? "" : " yet");
         c->has_skipped |= !l.has_matched && c->scan == 1;
     }
     track_entries(&l);

@@ -1,7 +1,7 @@
 /* The tables of logs and trails, and what can happen to a trail. */
 #include <stdlib.h>
 #include "base/mem.h"
-#include "cli/collect/collect.h"
+#include "collect/engine/collect.h"
 #include "line/text.h"
 #include "log/format/path.h"
 
@@ -10,11 +10,36 @@ void rw_collect_fail(struct rw_collector *c, int rc)
     c->failure = c->failure ? c->failure : rc;
 }
 
+void rw_collect_note(const struct rw_collector *c, const char *format, ...)
+{
+    char text[1000];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    c->o.note(c->o.arg, text);
+}
+
+int rw_collect_give_up(struct rw_collector *c, int code, const char *hint, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(c->o.err->text, sizeof(c->o.err->text), format, args);
+    va_end(args);
+    snprintf(c->o.err->hint, sizeof(c->o.err->hint), "%s", hint ? hint : "");
+    return code;
+}
+
 static bool is_any(const void *item, const void *key)
 {
     (void)item;
     (void)key;
     return true;
+}
+
+bool rw_collect_has_hash(const struct rw_map *map, uint64_t hash)
+{
+    return rw_map_get(map, hash, is_any, NULL);
 }
 
 bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
@@ -26,12 +51,12 @@ bool rw_collect_tell(struct rw_collector *c, const char *format, ...)
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     const uint64_t hash = rw_hash_str(rw_str(text));
-    if (rw_map_get(&c->told, hash, is_any, NULL))
+    if (rw_collect_has_hash(&c->told, hash))
         return false;
     if (c->told.n == TOLD_MAX)
         rw_map_deinit(&c->told);
     rw_collect_fail(c, rw_map_put(&c->told, hash, c));
-    rw_cli_note(c->cli, "%s", text);
+    c->o.note(c->o.arg, text);
     return true;
 }
 
@@ -151,7 +176,7 @@ void rw_collect_release_inode(struct rw_collector *c, struct rw_collect_trail *t
 
 bool rw_collect_knows_inode(struct rw_collector *c, uint64_t inode)
 {
-    return rw_map_get(&c->inodes, hash_of(inode), is_any, NULL);
+    return rw_collect_has_hash(&c->inodes, hash_of(inode));
 }
 
 static bool is_missed(const void *item, const void *key)
