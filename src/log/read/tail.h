@@ -26,7 +26,7 @@ void rw_log_use_pool(struct rw_log *log, struct rw_log_pool *pool);
  */
 bool rw_log_age_tail(struct rw_log *log);
 
-/* ---- for this folder ---- */
+/* ---- for src/log ---- */
 
 /* [W] Before written batches are published: makes room for them, or gives the tail up. */
 void rw_tail_prepare(struct rw_log *log, size_t n, size_t batches, int64_t now_ms);

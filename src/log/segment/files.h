@@ -9,7 +9,7 @@
 
 /* Takes the log offline (the first failure wins) and returns `code`, for RW_E_FULL RW_E_IO. */
 int rw_log_fail(struct rw_log *log, int code, const char *what, int64_t offset);
-/* [L] A name in the directory has changed, and the next flush must make that durable. */
+/* [L], or while opening. A name in the directory has changed, which the next flush must sync. */
 void rw_log_note_name_change(struct rw_log *log);
 /* While opening, before any segment is. */
 void rw_log_note_entries(struct rw_log *log, enum rw_entries_found entries);

@@ -33,7 +33,7 @@ static void move_to_deleted(struct rw_log *log, size_t i, int64_t delete_at)
     rw_log_lock(log);
     struct rw_segment *s = log->state.segments[i];
     memmove(log->state.segments + i, log->state.segments + i + 1,
-            (log->state.segments_n - i - 1) * sizeof(*log->state.segments));
+            (log->state.segments_n - i - 1) * sizeof(struct rw_segment *));
     log->state.segments_n--;
     log->state.bytes -= s->size;
     s->delete_at = delete_at;
@@ -154,7 +154,7 @@ static struct rw_segment *take_due(struct rw_log *log, int64_t now_ms)
         s = log->state.deleted[i];
         log->state.deleted_n--;
         memmove(log->state.deleted + i, log->state.deleted + i + 1,
-                (log->state.deleted_n - i) * sizeof(*log->state.deleted));
+                (log->state.deleted_n - i) * sizeof(struct rw_segment *));
     }
     rw_log_unlock(log);
     return s;

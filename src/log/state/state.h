@@ -129,6 +129,7 @@ void rw_log_raise_offloaded(struct rw_log *log, struct rw_offloaded offloaded);
 RW_MUST int rw_log_store_manifest(struct rw_log *log);
 /* Makes durable what rw_log_agree() was told. The caller holds the token. */
 RW_MUST int rw_log_store_agreement(struct rw_log *log);
+
 /* ---- old_labels.c ---- */
 
 /* While opening, after the manifest was loaded. */
@@ -159,9 +160,9 @@ RW_MUST int rw_log_allow_for_kafka(struct rw_log *log);
 
 /* What lies below the log start is left out. */
 void rw_log_note_damage(struct rw_log *log, struct rw_range range);
-bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range);
 /* While opening: the same for offsets that went with all segments. */
 void rw_log_note_damage_below_start(struct rw_log *log, struct rw_range range);
+bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range);
 /* Read-only. [L] */
 void rw_log_forget_damage_from(struct rw_log *log, int64_t offset);
 void rw_log_note_unread_producers(struct rw_log *log, int64_t from);
@@ -176,7 +177,7 @@ void rw_log_note_patch(struct rw_log *log, struct rw_range range);
 /* Before tombstones or markers below this offset may be gone (damage.h). The next flush stores it.
  */
 void rw_log_note_dropped(struct rw_log *log, int64_t below);
-/* They are no longer the log's, and neither are their gaps and damage. */
+/* These offsets are no longer the log's, and neither are their gaps and damage. */
 void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
 /* While opening, once the end is known. */
 void rw_log_forget_beyond_end(struct rw_log *log);

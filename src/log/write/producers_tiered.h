@@ -25,8 +25,8 @@ RW_MUST int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_
  * batch would be stored again. All [W].
  */
 bool rw_log_has_lost_producers(const struct rw_log *log);
-/* For such a log. While it waits, batches that may be such retries get RW_E_TIMEOUT, and what
- * it knows of producers is neither stored nor handed on. */
+/* While such a log waits, batches that may be such retries get RW_E_TIMEOUT, and what it
+ * knows of producers is neither stored nor handed on. */
 void rw_log_await_producers(struct rw_log *log, bool awaits);
 /* `earlier`: as the batches before the first segment leave them. RW_E_NOMEM. */
 RW_MUST int rw_log_take_producers(struct rw_log *log, const struct rw_producers *earlier);

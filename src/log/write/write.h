@@ -27,7 +27,7 @@ bool rw_log_has_room(const struct rw_log *log, uint64_t n);
 RW_MUST int rw_log_roll_at(struct rw_log *log, int64_t base);
 /* The same, but RW_E_FULL if a log with `keep_reserved` would be left without a reserve. [W] */
 RW_MUST int rw_log_roll_with_reserve(struct rw_log *log, int64_t base);
-/* While opening: the same without a snapshot, because the producers are not loaded yet. */
+/* While opening: rw_log_roll_at() without a snapshot, as the producers are not loaded yet. */
 RW_MUST int rw_log_roll_before_replay(struct rw_log *log, int64_t base);
 /* Producer snapshot at `offset`, which must be the end. [W] */
 RW_MUST int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable);
