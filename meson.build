@@ -30,6 +30,9 @@ dep_lz4 = dependency('liblz4')
 for_static_lz4 = cc.has_function('LZ4F_compressFrame', args: ['-Wl,-Bstatic,-llz4,-Bdynamic']) ? [] : ['-lxxhash']
 dep_zlib = dependency('zlib')
 dep_deflate = dependency('libdeflate')
+dep_snappy = dependency('snappy')
+# For the libraries' pkg-config files. Only for --static, and as no packages: pkg-config would want those for a shared library too.
+static_codecs = ['-lz', '-ldeflate', '-llz4', for_static_lz4, '-lzstd', '-lsnappy', '-lstdc++']
 
 # Folders in the order in which one may include another; script/lint checks the includes themselves.
 foreach folder : ['base', 'env', 'sasl', 's3', 'tls', 'wire', 'batch', 'log', 'os', 'lib', 'admin', 'client', 'logger']
@@ -71,10 +74,10 @@ endforeach
 # These come first, so the linker has no use for their shared forms. debian/copy-licenses names them too.
 linked_in = []
 if get_option('standalone')
-  foreach name : ['deflate', 'hiredis', 'lz4', 'md', 'nghttp2', 'pcre2-8', 'protobuf-c', 'utf8proc', 'yaml', 'z', 'zstd']
+  foreach name : ['deflate', 'hiredis', 'lz4', 'md', 'nghttp2', 'pcre2-8', 'protobuf-c', 'snappy', 'stdc++', 'utf8proc', 'yaml', 'z', 'zstd']
     linked_in += cc.find_library(name, static: true)
   endforeach
-  linked_in += [dependency('libuv-static'), declare_dependency(link_args: for_static_lz4)]
+  linked_in += [dependency('libuv-static'), declare_dependency(link_args: [for_static_lz4, '-static-libgcc'])]
   linked_in += declare_dependency(sources: files('src/search/hiredis.c'), compile_args: '-DRW_HIREDIS_LINKED')
 endif
 # Declared here and not in src/cli, so that it lies at the top of the build directory.

@@ -71,6 +71,13 @@ static log_append_read.c rollway
 static hello_c99.c rollway-logger
 [ "$(XDG_STATE_HOME=$work "$work/static" | tail -n 1)" = 'info hello from C99' ] || fail "the static program that logs"
 
+# libsnappy, which brings libstdc++, is loaded for the first snappy batch.
+! ldd "$libdir/librollway.so" | grep 'snappy\|stdc++' || fail "librollway needs these from the start"
+sed 's/COMPRESSION_ZSTD/COMPRESSION_SNAPPY/; s/"from C++"/"'"$(printf '%0200d' 0)"'"/' "$work/main.cc" >"$work/snappy.cc"
+c++ "${cflags[@]}" -o "$work/snappy" "$work/snappy.cc" "${libs[@]}"
+"$work/snappy" "$work/snappy-0" >/dev/null || fail "the program that appends with snappy"
+grep -q SNAPPY "$work"/snappy-0/*.log || fail "the batch is not compressed with snappy"
+
 foreign=$(nm -D --defined-only "$libdir/librollway.so" | awk '$2 != "A" {print $3}' | sed 's/@.*//' |
     grep -v '^rollway_' || true)
 [ -z "$foreign" ] || fail "exported besides rollway_*: $foreign"
@@ -205,7 +212,7 @@ needed=$(readelf -d "$libdir/librollway-logger.so" | sed -n 's/.*(NEEDED).*\[\(.
 # loaded SETTINGS: libraries that a program has loaded when it logs so.
 loaded() {
     ROLLWAY_LOG=$1 XDG_STATE_HOME=$work/state LD_DEBUG=files "$work/hello" 2>&1 >/dev/null |
-        sed -n 's/.*calling init: .*\/lib\(z\|zstd\|lz4\|deflate\)\.so.*/\1/p' | sort | xargs
+        sed -n 's/.*calling init: .*\/lib\(z\|zstd\|lz4\|deflate\|snappy\|curl\)\.so.*/\1/p' | sort | xargs
 }
 plain="appender.f.type=file; appender.f.path=$work/hello.log; appender.f.rotate.size=1"
 [ -z "$(loaded "$plain")" ] || fail "a plain file loads $(loaded "$plain")"

@@ -22,6 +22,7 @@ TOP = Path(__file__).resolve().parent.parent
 LIBRARIES = ("src/lib/librollway.so", "src/logger/librollway-logger.so")
 MODULE = "src/lib/_native.abi3.so"
 NOT_BUNDLED = re.compile(r"lib(c|m|z|pthread|rollway)\.so|ld-linux")
+SNAPPY = "libsnappy.so.1"  # both libraries load it by this name, and look in their own folder
 SUMMARY = "An append-only log in Apache Kafka's format, and a logging handler"
 MACHINES = {62: "x86_64", 183: "aarch64"}  # by e_machine of the ELF header
 
@@ -35,18 +36,23 @@ def machine_of(library: Path) -> str:
     return MACHINES[int.from_bytes(library.read_bytes()[18:20], "little")]
 
 
+def copy_library(name: str, triplet: str, copy: Path, licences: Path) -> None:
+    shutil.copy(Path("/usr/lib", triplet, name), copy)
+    debian = output_of("dpkg-query", "-S", "*/" + name).partition(":")[0]
+    shutil.copy(Path("/usr/share/doc", debian, "copyright"), licences / debian)
+
+
 def bundle(own: Path, package: Path, licences: Path) -> None:
     triplet = f"{machine_of(own)}-linux-gnu"
     output_of(f"{triplet}-strip", "--strip-unneeded", own)
     for name in output_of("patchelf", "--print-needed", own).split():
         if NOT_BUNDLED.match(name):
             continue
-        path = Path("/usr/lib", triplet, name)
-        copy = Path(shutil.copy(path, package / name.replace(".so", "-rollway.so")))
+        copy = package / name.replace(".so", "-rollway.so")
+        copy_library(name, triplet, copy, licences)
         output_of("patchelf", "--set-soname", copy.name, copy)
         output_of("patchelf", "--replace-needed", name, copy.name, own)
-        debian = output_of("dpkg-query", "-S", "*/" + name).partition(":")[0]
-        shutil.copy(Path("/usr/share/doc", debian, "copyright"), licences / debian)
+    copy_library(SNAPPY, triplet, package / SNAPPY, licences)
     output_of("patchelf", "--set-rpath", "$ORIGIN", own)
 
 

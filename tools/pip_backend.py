@@ -22,6 +22,7 @@ MODULES = {
     "liblz4": "liblz4-dev",
     "zlib": "zlib1g-dev",
     "libdeflate": "libdeflate-dev",
+    "snappy": "libsnappy-dev",
     "libmd": "libmd-dev",
     "openssl >= 3.0": "libssl-dev",
 }

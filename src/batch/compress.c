@@ -6,8 +6,8 @@
  * step. After a failure `out` is as long as it was before.
  *
  * Invariant: a context in struct rw_codecs is reset before every use, so a failed call leaves
- * nothing behind. Contexts that grew large are given back. Not here: snappy (snappy.c), which is
- * our own.
+ * nothing behind. Contexts that grew large are given back. Not here: snappy (snappy.c), which
+ * has no context.
  */
 #include "batch/batch.h"
 

@@ -12,8 +12,6 @@
 
 /* Appends xerial framing with blocks of 32 KiB. RW_E_NOMEM. */
 RW_MUST int rw_snappy_compress(struct rw_slice in, struct rw_buf *out);
-/* Appends one raw block; at most 2^32 - 1 bytes. RW_E_NOMEM, RW_E_TOO_BIG. */
-RW_MUST int rw_snappy_compress_raw(struct rw_slice in, struct rw_buf *out);
 /* Takes the next raw block off `in`, of either framing; false at the end. One that is cut short is
  * given as it is. */
 bool rw_snappy_next_block(struct rw_slice *in, bool *is_framed, struct rw_slice *ret_block);

@@ -6,16 +6,25 @@ lib_deps = [log, os_files, dep_threads]
 lib_map = meson.current_source_dir() / 'rollway.map'
 lib_objects = static_library('rw_lib', lib_sources, include_directories: inc, dependencies: lib_deps,
   gnu_symbol_visibility: 'hidden', pic: true)
-lib_how = {'link_whole': lib_objects, 'dependencies': lib_deps, 'version': meson.project_version(), 'soversion': '0',
-  'link_args': '-Wl,--version-script=' + lib_map, 'link_depends': 'rollway.map', 'install': true}
-librollway = both ? both_libraries('rollway', kwargs: lib_how) : library('rollway', kwargs: lib_how)
-librollway_linked = both ? librollway.get_shared_lib() : librollway
+lib_how = {'link_whole': lib_objects, 'dependencies': lib_deps, 'install': true}
+# Shared, it loads libsnappy for the first snappy batch (os/snappy_lib.c).
+lib_kind = get_option('default_library')
+if lib_kind != 'static'
+  librollway = shared_library('rollway', '../os/snappy_lib.c', include_directories: inc, version: meson.project_version(), soversion: '0',
+    gnu_symbol_visibility: 'hidden', link_args: ['-Wl,--version-script=' + lib_map, '-Wl,--as-needed'], link_depends: 'rollway.map',
+    kwargs: lib_how)
+endif
+if both or lib_kind != 'shared'
+  librollway_static = static_library('rollway', kwargs: lib_how)
+endif
+librollway = lib_kind == 'static' ? librollway_static : librollway
+librollway_linked = librollway
 rollway_lib = declare_dependency(link_with: lib_objects, include_directories: inc, dependencies: lib_deps)
 rollway_dep = declare_dependency(link_with: librollway, include_directories: public_inc)
 meson.override_dependency('rollway', rollway_dep)
 install_headers('../../include/rollway/log.h', subdir: 'rollway')
 import('pkgconfig').generate(librollway, name: 'rollway', filebase: 'rollway',
-  description: 'The embeddable commit log of Rollway', subdirs: '.')
+  description: 'The embeddable commit log of Rollway', subdirs: '.', libraries_private: [static_codecs, '-pthread'])
 
 # Python's extension module is declared here, because the package looks for it beside the library.
 # Python can not load a library with sanitizers.

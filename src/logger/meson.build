@@ -23,7 +23,8 @@ logger_how = {'link_whole': logger_objects, 'dependencies': logger_deps, 'instal
 # Shared, it loads what compresses when something is compressed (os/codec_libs.c); the linker finds nothing else to need the libraries for.
 logger_kind = get_option('default_library')
 if logger_kind != 'static'
-  librollway_logger = shared_library('rollway-logger', '../os/codec_libs.c', include_directories: inc, version: meson.project_version(), soversion: '0',
+  librollway_logger = shared_library('rollway-logger', '../os/codec_libs.c', '../os/snappy_lib.c', include_directories: inc,
+    version: meson.project_version(), soversion: '0',
     gnu_symbol_visibility: 'hidden', link_args: ['-Wl,--version-script=' + logger_map, '-Wl,-z,nodelete', '-Wl,--as-needed'],
     link_depends: 'logger.map', kwargs: logger_how)
 endif
@@ -38,5 +39,4 @@ meson.override_dependency('rollway-logger', rollway_logger_dep)
 install_headers('../../include/rollway/logger.h', '../../include/rollway/compat.h', subdir: 'rollway')
 import('pkgconfig').generate(librollway_logger, name: 'rollway-logger', filebase: 'rollway-logger',
   description: 'Logging for applications that must neither wait nor lose a line', subdirs: '.',
-  # Only for --static, and as no packages: pkg-config would want those for the shared library too.
-  libraries_private: logger_kind == 'static' ? [] : ['-lz', '-ldeflate', '-llz4', for_static_lz4, '-lzstd', '-lmd', '-pthread'])
+  libraries_private: [static_codecs, '-lmd', '-pthread'])

@@ -7,53 +7,26 @@
  * A library that is not there: its functions fail as for want of memory. rw_compress() at the start
  * tells before anything is lost.
  */
-#include <dlfcn.h>
 #include <libdeflate.h>
 #include <lz4frame.h>
 #include <sha1.h>
 #include <sha2.h>
-#include <stdatomic.h>
-#include <stddef.h>
 #include <zlib.h>
 #include <zstd.h>
 #include <zstd_errors.h>
+#include "os/stand_in.h"
 
 /* The version that we were compiled for is in the name. */
-static struct library {
-    const char *name;
-    _Atomic(void *) handle;
-} zlib = {"libz.so.1", NULL}, deflate_library = {"libdeflate.so.0", NULL},
-  lz4 = {"liblz4.so.1", NULL}, zstd = {"libzstd.so.1", NULL}, md = {"libmd.so.0", NULL};
+static struct rw_library zlib = {"libz.so.1", NULL}, deflate_library = {"libdeflate.so.0", NULL},
+                         lz4 = {"liblz4.so.1", NULL}, zstd = {"libzstd.so.1", NULL},
+                         md = {"libmd.so.0", NULL};
 
-static void *load_symbol(struct library *l, const char *name, _Atomic(void *) *found)
-{
-    void *f = atomic_load_explicit(found, memory_order_acquire);
-    if (f)
-        return f;
-    void *handle = atomic_load(&l->handle);
-    if (!handle) {
-        handle = dlopen(l->name, RTLD_NOW | RTLD_LOCAL);
-        atomic_store(&l->handle, handle);
-    }
-    f = handle ? dlsym(handle, name) : NULL;
-    atomic_store_explicit(found, f, memory_order_release);
-    return f;
-}
-
-/* `without`: the result when there is no library. */
-#define CALL(library, without, type, name, parameters, arguments)                                  \
-    type name parameters                                                                           \
-    {                                                                                              \
-        static _Atomic(void *) found;                                                              \
-        __typeof__(&name) f = (__typeof__(&name))load_symbol(&library, #name, &found);             \
-        return f ? f arguments : without;                                                          \
-    }
 /* What was never made needs no library to free it. */
 #define FREE(library, type, name, parameter)                                                       \
     type name(parameter *p)                                                                        \
     {                                                                                              \
         static _Atomic(void *) found;                                                              \
-        return p ? ((__typeof__(&name))load_symbol(&library, #name, &found))(p) : (type)0;         \
+        return p ? ((__typeof__(&name))rw_library_find(&library, #name, &found))(p) : (type)0;         \
     }
 
 CALL(zlib, Z_MEM_ERROR, int, deflateInit2_,

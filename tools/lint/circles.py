@@ -16,7 +16,8 @@ import common
 import layers
 
 TABLE = "tools/lint/layers.txt"
-STAND_INS = "os/codec_libs.c"  # its functions are those of libraries, which it loads when needed
+# Their functions are those of libraries, which they load when needed.
+STAND_INS = ("os/codec_libs.c", "os/snappy_lib.c")
 Graph = dict[str, dict[str, str]]  # who uses whom, with an example
 
 
@@ -63,7 +64,7 @@ def used(top: str, build: str) -> Graph:
     listing = subprocess.run(["nm", "-gAP", *sources], cwd=build, check=True, capture_output=True)
     rows = [line.split()[:3] for line in listing.stdout.decode().splitlines()]
     home = {symbol: sources[obj[:-1]] for obj, symbol, letter in rows if letter not in "Uw"}
-    home = {symbol: source for symbol, source in home.items() if source != STAND_INS}
+    home = {symbol: source for symbol, source in home.items() if source not in STAND_INS}
     cores = " ".join(re.findall(r"(?m)^core (.*)", common.read(top, TABLE))).split()
     uses: Graph = collections.defaultdict(dict)
     for obj, symbol, letter in rows:

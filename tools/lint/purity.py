@@ -62,7 +62,8 @@ def main():
                 continue
             if ("%s/%s" % (folder, obj), symbol) in here:
                 continue
-            libs = ("ZSTD_", "LZ4", "libdeflate_", "inflate", "deflate", "crc32", "isal_")
+            libs = ("ZSTD_", "LZ4", "libdeflate_", "snappy_", "inflate", "deflate", "crc32",
+                    "isal_")
             if folder == "batch" and symbol.startswith(libs):
                 continue
             crypto = ("EVP_", "HMAC", "CRYPTO_", "OPENSSL_")

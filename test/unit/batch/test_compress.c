@@ -5,10 +5,6 @@
 #include <lz4frame.h>
 #include <zlib.h>
 #include <zstd.h>
-#ifdef HAVE_SNAPPY
-#include <snappy-c.h>
-#endif
-#include "batch/snappy.h"
 
 /* kind 0: one letter, 1: text that repeats, 2: noise, 3: short periods with noise between. */
 static uint8_t *make(int kind, size_t n, uint32_t seed)
@@ -222,36 +218,6 @@ static void streams_without_announced_size(void **state)
     free(z);
 }
 
-#ifdef HAVE_SNAPPY
-static void snappy_oracle(void **state)
-{
-    (void)state;
-    for (size_t s = 0; s < sizeof(sizes) / sizeof(sizes[0]); s++)
-        for (int kind = 0; kind < 4; kind++)
-            for (uint32_t seed = 0; seed < 4; seed++) {
-                size_t n = sizes[s], got = n, z_n = snappy_max_compressed_length(n);
-                uint8_t *in = make(kind, n, seed), *out = malloc(n + 1), *z = malloc(z_n);
-                struct rw_buf ours = {0}, back = {0};
-                assert_int_equal(rw_snappy_compress_raw(rw_slice(in, n), &ours), RW_OK);
-                assert_int_equal(snappy_uncompress((char *)ours.p, ours.n, (char *)out, &got),
-                                 SNAPPY_OK);
-                assert_int_equal(got, n);
-                assert_memory_equal(out, in, n);
-                assert_int_equal(snappy_compress((char *)in, n, (char *)z, &z_n), SNAPPY_OK);
-                uint8_t *exact = copy_of(rw_slice(z, z_n));
-                assert_int_equal(rw_decompress(RW_CODEC_SNAPPY, rw_slice(exact, z_n), n, &back),
-                                 RW_OK);
-                assert_int_equal(back.n, n);
-                assert_memory_equal(back.p, in, n);
-                if (n > 100000 && kind != 2)
-                    assert_true(ours.n < z_n * 5 / 4 + 64); /* about as small as theirs */
-                rw_buf_deinit(&ours);
-                rw_buf_deinit(&back);
-                free(in), free(out), free(z), free(exact);
-            }
-}
-#endif
-
 /* A frame that announces its size and breaks off must not spoil the next one. */
 static void a_failure_leaves_nothing_behind(void **state)
 {
@@ -277,44 +243,6 @@ static void a_failure_leaves_nothing_behind(void **state)
         rw_buf_deinit(&back);
     }
     rw_codecs_free(codecs);
-}
-
-static void snappy_by_hand(void **state)
-{
-    (void)state;
-    /* "abcdabcdabcd" = literal abcd, copy of 8 from 4 back, in each of the three copy forms. */
-    static const struct {
-        uint8_t z[16];
-        size_t n;
-        int code;
-    } cases[] = {
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 4 << 2 | 1, 4}, 8, RW_OK},
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 7 << 2 | 2, 4, 0}, 9, RW_OK},
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 7 << 2 | 3, 4, 0, 0, 0}, 11, RW_OK},
-        {{12, 60 << 2, 3, 'a', 'b', 'c', 'd', 4 << 2 | 1, 4}, 9, RW_OK},
-        {{12, 61 << 2, 3, 0, 'a', 'b', 'c', 'd', 4 << 2 | 1, 4}, 10, RW_OK},
-        {{12, 63 << 2, 3, 0, 0, 0, 'a', 'b', 'c', 'd', 4 << 2 | 1, 4}, 12, RW_OK},
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 4 << 2 | 1, 0}, 8, RW_E_CORRUPT},    /* offset 0 */
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 4 << 2 | 1, 5}, 8, RW_E_CORRUPT},    /* before start */
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 8 << 2 | 2, 4, 0}, 9, RW_E_CORRUPT}, /* beyond end */
-        {{12, 3 << 2, 'a', 'b', 'c', 'd', 4 << 2 | 1}, 7, RW_E_CORRUPT},       /* cut */
-        {{12, 3 << 2, 'a', 'b', 'c', 'd'}, 6, RW_E_CORRUPT},                   /* too little */
-        {{12, 11 << 2, 'a'}, 3, RW_E_CORRUPT},                                 /* literal cut */
-        {{12, 63 << 2, 0xff, 0xff, 0xff, 0xff, 'a'}, 7, RW_E_CORRUPT},
-        {{0x80}, 1, RW_E_CORRUPT},
-    };
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct rw_buf back = {0};
-        uint8_t *exact = copy_of(rw_slice(cases[i].z, cases[i].n));
-        assert_int_equal(rw_decompress(RW_CODEC_SNAPPY, rw_slice(exact, cases[i].n), 100, &back),
-                         cases[i].code);
-        if (cases[i].code == RW_OK)
-            assert_memory_equal(back.p, "abcdabcdabcd", 12);
-        else
-            assert_int_equal(back.n, 0);
-        rw_buf_deinit(&back);
-        free(exact);
-    }
 }
 
 static void xerial_frames(void **state)
@@ -397,11 +325,7 @@ int main(void)
         cmocka_unit_test(gzip_of_any_shape),
         cmocka_unit_test(library_decodes_ours),
         cmocka_unit_test(streams_without_announced_size),
-#ifdef HAVE_SNAPPY
-        cmocka_unit_test(snappy_oracle),
-#endif
         cmocka_unit_test(a_failure_leaves_nothing_behind),
-        cmocka_unit_test(snappy_by_hand),
         cmocka_unit_test(xerial_frames),
         cmocka_unit_test(names_and_refusals),
         cmocka_unit_test(memory_runs_out),
