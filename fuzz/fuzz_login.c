@@ -1,6 +1,6 @@
 /*
  * What is read before anybody is known: the messages of SASL, tokens, JAAS text and placeholders,
- * JKS files, mapping rules, and answers of an identity provider. FUZZ_LOGIN names the one to build.
+ * JKS files and mapping rules. FUZZ_LOGIN names the one to build.
  * None may let anybody in whose secret it has not been given.
  */
 #include "base/text.h"
@@ -11,7 +11,6 @@
 #include "sasl/plain.h"
 #include "sasl/providers.h"
 #include "sasl/scram.h"
-#include "tls/http_client.h"
 #include "tls/jks.h"
 
 static bool lies_in(struct rw_str part, struct rw_str whole)
@@ -52,19 +51,12 @@ static void try_token(struct rw_str text, struct rw_arena *arena)
     const struct rw_jwt_rules rules = {"i", "a,b", "sub", 30000};
     const int64_t now_ms = 1000000;
     struct rw_jwt jwt = {.claims = text};
-    struct rw_buf raw = {0};
-    struct rw_web_answer answer = {0};
     const char *user;
     int64_t ends_ms;
     if (!rw_jwt_parse(text, arena, &jwt))
         RW_ASSERT(jwt.signature.n > 0 && jwt.signed_part.n < (size_t)text.n);
     if (!rw_jwt_check(&jwt, &rules, now_ms, arena, &user, &ends_ms))
         RW_ASSERT(rw_user_name_is_valid(rw_str(user)) && ends_ms > now_ms);
-    rw_buf_add(&raw, text.p, (size_t)text.n);
-    RW_ASSERT(rw_web_read(&answer, &raw) || answer.status >= 200);
-    RW_ASSERT(answer.body.n <= (size_t)text.n);
-    rw_buf_deinit(&answer.body);
-    rw_buf_deinit(&raw);
 }
 
 static const char *provider_setting(const struct rw_settings *s, const char *key)

@@ -24,6 +24,7 @@ MODULES = {
     "libdeflate": "libdeflate-dev",
     "snappy": "libsnappy-dev",
     "libmd": "libmd-dev",
+    "libcurl": "libcurl4-openssl-dev",
     "openssl >= 3.0": "libssl-dev",
 }
 SOURCES = ["LICENSE", "meson.build", "meson_options.txt", "pyproject.toml"]

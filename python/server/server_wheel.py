@@ -36,7 +36,6 @@ MODULES = {
     "libnghttp2": "libnghttp2-dev",
     "libprotobuf-c": "libprotobuf-c-dev",
     "protobuf": "libprotobuf-dev libprotoc-dev",
-    "libcurl": "libcurl4-openssl-dev",
 }
 
 

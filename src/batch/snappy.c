@@ -1,5 +1,6 @@
 /*
- * The framing of xerial/snappy-java around libsnappy's blocks. Not here: snappy's own framing format
+ * The framing of xerial/snappy-java around libsnappy's blocks. Not here: snappy's own framing
+ * format
  * (.sz), which Kafka does not use.
  *
  * A block begins with its uncompressed length. That length is compared with the limit, and with

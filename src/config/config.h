@@ -16,6 +16,7 @@
 #include <stdint.h>
 #include "base/buf.h"
 #include "base/code.h"
+#include "base/loopback.h"
 #include "base/manual_subject.h"
 #include "base/slice.h"
 #include "env/vfs.h"
@@ -140,9 +141,6 @@ struct rw_endpoint {
 
 /* It listens on every address of the machine: that is none to tell a client. */
 bool rw_endpoint_is_any(const struct rw_endpoint *e);
-
-/* As far as its text tells. */
-bool rw_host_is_loopback(const char *host);
 
 /* Where a controller listens. */
 struct rw_voter {

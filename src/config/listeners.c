@@ -171,13 +171,6 @@ bool rw_endpoint_is_any(const struct rw_endpoint *e)
     return !e->host[0] || strcmp(e->host, "0.0.0.0") == 0 || strcmp(e->host, "::") == 0;
 }
 
-bool rw_host_is_loopback(const char *host)
-{
-    const bool is_address = !host[strspn(host, "0123456789.")];
-    return strcasecmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 ||
-           (is_address && strncmp(host, "127.", 4) == 0);
-}
-
 /* What another broker listens on, or clients can not connect to, is not to be told to them. */
 static int check_advertised(const struct rw_config *c, const struct rw_endpoint *given,
                             size_t listener, bool listeners_are_right, struct rw_err *ret_err)

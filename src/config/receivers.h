@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/config.h"
-#include "tls/http_client.h"
+#include "tls/web.h"
 
 enum { RW_RECEIVERS_OF_A_KIND = 4 };
 

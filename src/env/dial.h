@@ -16,6 +16,8 @@
 struct rw_dialer;
 struct rw_stream;
 struct rw_client_security;
+struct rw_web_call;
+struct rw_web_tls;
 
 struct rw_dial_ops {
     /* Resolves and connects, trying each address in turn. RW_E_DNS, RW_E_REFUSED, RW_E_TIMEOUT,
@@ -33,6 +35,11 @@ struct rw_dial_ops {
      * RW_E_CANCELED. n may be 0: then it only waits. */
     int (*wait)(struct rw_dialer *d, struct rw_stream *const *streams, size_t n, int64_t timeout_us,
                 size_t *ret_i);
+    /* Sends an HTTP request (web.h); tls is NULL for http. RW_OK: the whole response came, whatever
+     * its status. Else the code of connect(), recv() or consume(), RW_E_AUTH: TLS has failed,
+     * RW_E_TOO_BIG, RW_E_CORRUPT, RW_E_INVAL or RW_E_UNSUPPORTED, with words that omit the path. */
+    int (*request)(struct rw_dialer *d, struct rw_web_call *call, const struct rw_web_tls *tls,
+                   struct rw_err *ret_err);
 };
 
 struct rw_dialer {

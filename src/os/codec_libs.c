@@ -26,7 +26,7 @@ static struct rw_library zlib = {"libz.so.1", NULL}, deflate_library = {"libdefl
     type name(parameter *p)                                                                        \
     {                                                                                              \
         static _Atomic(void *) found;                                                              \
-        return p ? ((__typeof__(&name))rw_library_find(&library, #name, &found))(p) : (type)0;         \
+        return p ? ((__typeof__(&name))rw_library_find(&library, #name, &found))(p) : (type)0;     \
     }
 
 CALL(zlib, Z_MEM_ERROR, int, deflateInit2_,

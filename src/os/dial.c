@@ -23,6 +23,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "os/os.h"
+#include "os/web.h"
 
 #define SLICE_US    250000 /* a signal that comes just before poll() is seen this much later */
 #define STREAMS_MAX 1024   /* in one wait */
@@ -341,7 +342,8 @@ static const struct rw_dial_ops ops = {.connect = tcp_connect,
                                        .close = tcp_close,
                                        .send = tcp_send,
                                        .recv = tcp_recv,
-                                       .wait = tcp_wait};
+                                       .wait = tcp_wait,
+                                       .request = rw_os_web_request};
 
 void rw_os_dialer_init(struct rw_dialer *d)
 {

@@ -186,12 +186,8 @@ int rw_store_attempt_begin(struct rw_store_attempt *a, const struct rw_s3_keys *
                                           .encryption = a->encryption,
                                           .now_ms = rw_wall_ms(rw_os_env()->clock)};
     struct rw_buf url = {0}, lines = {0};
-    bool is_fine = rw_s3_request_write(a->place, keys, &request, &url, &lines) == RW_OK;
-    for (size_t at = 0; is_fine && at < lines.n; at += strlen((char *)lines.p + at) + 1) {
-        struct curl_slist *longer = rw_curl.slist_append(a->headers, (char *)lines.p + at);
-        a->headers = longer ? longer : a->headers;
-        is_fine = longer != NULL;
-    }
+    const bool is_fine = rw_s3_request_write(a->place, keys, &request, &url, &lines) == RW_OK &&
+                         rw_curl_list(&lines, &a->headers);
     a->handle = is_fine ? rw_curl_new(rw_buf_cstr(&url), a->words) : NULL;
     rw_buf_deinit(&url);
     rw_buf_deinit(&lines);
@@ -211,14 +207,9 @@ int rw_store_attempt_begin(struct rw_store_attempt *a, const struct rw_s3_keys *
 static int judge_failure(const struct rw_store_attempt *a, CURLcode result)
 {
     const char *hint = "";
-    int code = RW_E_CLOSED;
-    if (result == CURLE_COULDNT_RESOLVE_HOST || result == CURLE_COULDNT_RESOLVE_PROXY) {
-        code = RW_E_DNS;
+    int code = rw_curl_code(result);
+    if (code == RW_E_DNS) {
         hint = a->place->is_path_style ? "" : "; does it need rollway.cold.path.style=true?";
-    } else if (result == CURLE_COULDNT_CONNECT) {
-        code = RW_E_REFUSED;
-    } else if (result == CURLE_OPERATION_TIMEDOUT) {
-        code = RW_E_TIMEOUT;
     } else if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE) {
         code = RW_E_INVAL;
         hint = "; name the authority of its certificate in rollway.cold.ssl.ca.location";
@@ -226,7 +217,7 @@ static int judge_failure(const struct rw_store_attempt *a, CURLcode result)
         hint = "; does it speak TLS at that port?";
     }
     return rw_err_set(&a->call->err, code, "cannot reach %.100s: %.200s%s", a->place->host,
-                      a->words[0] ? a->words : rw_curl.easy_strerror(result), hint);
+                      rw_curl_reason(result, a->words), hint);
 }
 
 static struct rw_str body_of(const struct rw_store_attempt *a)

@@ -581,6 +581,28 @@ SSL *rw_tls_session(struct rw_tls *t, const char *host)
     return ssl;
 }
 
+/* A store for verification overrides the context's own, to which libcurl may add authorities. */
+static int prepare_for_web(void *arg, void *context, struct rw_err *ret_err)
+{
+    struct rw_tls *t = arg;
+    struct rw_tls_identity own = {0};
+    pthread_mutex_lock(&t->lock);
+    X509_STORE *trusted = rw_ossl.SSL_CTX_get_cert_store(t->used.context);
+    const int rc = configure(t, context) &&
+                           rw_ossl.SSL_CTX_ctrl(context, SSL_CTRL_SET_VERIFY_CERT_STORE, 1, trusted)
+                       ? use_identity(t, context, &t->used.own, &own, ret_err)
+                       : rw_err_set(ret_err, RW_E_INVAL, "OpenSSL refuses the ssl.* settings: %s",
+                                    rw_openssl_reason());
+    pthread_mutex_unlock(&t->lock);
+    rw_ossl.ERR_clear_error();
+    return rc;
+}
+
+struct rw_web_tls rw_tls_for_web(struct rw_tls *t)
+{
+    return (struct rw_web_tls){prepare_for_web, t, t->checks_host};
+}
+
 static const char *advice_on(int reason)
 {
     switch (reason) {

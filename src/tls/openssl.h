@@ -9,7 +9,7 @@
 #include <openssl/provider.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include "base/code.h"
+#include "tls/tls.h"
 
 /* clang-format off */
 #define RW_OPENSSL_FUNCTIONS(F)                                                                    \
@@ -68,7 +68,5 @@ extern struct rw_openssl {
     RW_OPENSSL_FUNCTIONS(RW_OPENSSL_POINTER)
 } rw_ossl;
 
-/* From any thread, any number of times. RW_E_UNSUPPORTED with words. */
-RW_MUST int rw_openssl_load(struct rw_err *ret_err);
 /* Why this thread's last call failed; static. Empties the error queue. */
 const char *rw_openssl_reason(void);

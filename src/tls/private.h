@@ -1,6 +1,7 @@
 /* Between the files of this folder. */
 #pragma once
 
+#include "env/web.h"
 #include "tls/openssl.h"
 #include "tls/tls.h"
 
@@ -63,5 +64,7 @@ bool rw_tls_keeps_names(const X509 *before, const X509 *next);
 /* A session of the context as it is now. host: of a client, whom it expects; NULL: any name.
  * NULL: no memory. */
 SSL *rw_tls_session(struct rw_tls *t, const char *host);
+/* Gives an HTTP request the settings, the identity and the trust of a client. Borrows t. */
+struct rw_web_tls rw_tls_for_web(struct rw_tls *t);
 /* Why a handshake has failed, and what to do about it. */
 void rw_tls_explain(const SSL *ssl, struct rw_err *ret_err);

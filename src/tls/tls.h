@@ -20,6 +20,8 @@ enum rw_tls_role {
     RW_TLS_SERVER_DEMANDING /* required */
 };
 
+/* Loads OpenSSL. From any thread, any number of times. RW_E_UNSUPPORTED with words. */
+RW_MUST int rw_openssl_load(struct rw_err *ret_err);
 /* Reads the stores, so it may block. RW_E_INVAL with words that name the setting, RW_E_UNSUPPORTED:
  * there is no OpenSSL; RW_E_NOMEM. */
 RW_MUST int rw_tls_new(const struct rw_settings *settings, enum rw_tls_role role,

@@ -1,8 +1,12 @@
 /* See web.h. */
 #include "tls/web.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+#include "base/base64.h"
+#include "base/text.h"
 #include "sasl/client.h"
-#include "tls/http_client.h"
+#include "tls/private.h"
 
 #define FETCH_US 5000000
 enum { PIECE = 16384 };
@@ -25,7 +29,82 @@ int rw_small_file_read(struct rw_vfs *vfs, const char *path, struct rw_buf *out,
               : RW_OK;
 }
 
-/* ---- URLs ---- */
+/* ---- requests ---- */
+
+const char *rw_web_take_address(struct rw_web_call *c, const char *text)
+{
+    const bool is_url = strncmp(text, "http://", 7) == 0 || strncmp(text, "https://", 8) == 0;
+    if (is_url) {
+        c->is_secure = text[4] == 's';
+        text = strchr(text, '/') + 2;
+    }
+    const bool bracket = *text == '[';
+    const size_t n = strcspn(text += bracket, bracket ? "]" : ":/?, ");
+    if (n == 0 || n >= sizeof(c->host) || (bracket && !text[n]))
+        return NULL;
+    snprintf(c->host, sizeof(c->host), "%.*s", (int)n, text);
+    text += n + bracket;
+    if (*text != ':')
+        return text;
+    const size_t digits = strspn(++text, "0123456789");
+    const int64_t port = digits ? strtoll(text, NULL, 10) : is_url ? c->port : 0;
+    c->port = (uint16_t)port;
+    return port > 0 && port <= UINT16_MAX ? text + digits : NULL;
+}
+
+void rw_web_add_field(struct rw_buf *form, const char *name, const char *value)
+{
+    if (value)
+        rw_buf_printf(form, "%s%s=", form->n ? "&" : "", name);
+    for (const char *p = value; p && *p; p++)
+        rw_buf_printf(form,
+                      rw_text_is_letter(*p) || rw_text_is_digit(*p) || *p == '_' ? "%c" : "%%%02X",
+                      (uint8_t)*p);
+}
+
+void rw_web_add_password(struct rw_buf *headers, const char *user, const char *password)
+{
+    struct rw_buf pair = {0};
+    rw_buf_printf(&pair, "%s:%s", user, password);
+    rw_buf_add_str(headers, "Authorization: Basic ");
+    rw_base64_encode(RW_BASE64_STANDARD, rw_slice(pair.p, pair.n), headers);
+    rw_buf_add_str(headers, "\r\n");
+    headers->failed |= pair.failed;
+    rw_buf_deinit(&pair);
+}
+
+static const char *no_setting(const struct rw_settings *s, const char *key)
+{
+    (void)s;
+    (void)key;
+    return NULL;
+}
+
+int rw_web_send(struct rw_web_call *c, struct rw_vfs *vfs, struct rw_dialer *dialer,
+                struct rw_tls *tls, const struct rw_settings *settings, struct rw_err *ret_err)
+{
+    static const struct rw_settings none = {no_setting};
+    struct rw_tls *own = NULL;
+    if (!c->is_secure)
+        return dialer->ops->request(dialer, c, NULL, ret_err);
+    int rc =
+        tls ? RW_OK : rw_tls_new(settings ? settings : &none, RW_TLS_CLIENT, vfs, &own, ret_err);
+    if (rc)
+        return rc;
+    const struct rw_web_tls lent = rw_tls_for_web(tls ? tls : own);
+    rc = dialer->ops->request(dialer, c, &lent, ret_err);
+    rw_tls_free(own);
+    return rc;
+}
+
+void rw_web_call_deinit(struct rw_web_call *c)
+{
+    rw_buf_deinit(&c->headers);
+    rw_buf_deinit(&c->form);
+    rw_buf_deinit(&c->answer.body);
+}
+
+/* ---- documents ---- */
 
 const char *rw_web_path(const char *url)
 {
@@ -34,23 +113,14 @@ const char *rw_web_path(const char *url)
     return url + (strncmp(url + 5, "///", 3) == 0 ? 7 : 5);
 }
 
-static bool parse_url(const char *url, struct rw_web_call *c)
-{
-    const bool is_secure = strncmp(url, "https://", 8) == 0;
-    c->port = is_secure ? 443 : 80;
-    return (is_secure || strncmp(url, "http://", 7) == 0) && !strpbrk(url, " \r\n") &&
-           (c->path = rw_web_take_address(c, url)) && strchr("/?", *c->path);
-}
-
 int rw_web_check_url(const char *url, struct rw_err *ret_err)
 {
-    struct rw_web_call c = {0};
-    return rw_web_path(url) || parse_url(url, &c)
+    struct rw_str rest = rw_str(url);
+    const bool is_web = rw_text_skip(&rest, "https://") || rw_text_skip(&rest, "http://");
+    return rw_web_path(url) || (is_web && !strchr("/?", *rest.p) && !strpbrk(url, " \r\n"))
                ? RW_OK
                : rw_err_set(ret_err, RW_E_INVAL, "write https://HOST/PATH or file:/PATH");
 }
-
-/* ---- requests ---- */
 
 struct jaas_settings {
     struct rw_settings base;
@@ -63,20 +133,13 @@ static const char *jaas_setting(const struct rw_settings *s, const char *key)
                           RW_SASL_OAUTHBEARER, key);
 }
 
-static int take_document(const struct rw_web_call *c, int rc, struct rw_buf *out,
-                         struct rw_err *ret_err)
+static int take_document(const struct rw_web_call *c, struct rw_buf *out, struct rw_err *ret_err)
 {
     const int status = c->answer.status;
-    if (rc == RW_E_CLOSED && c->answer.part == RW_WEB_UNTIL_CLOSED)
-        rc = RW_OK;
-    if (rc == RW_OK && status == 200) {
+    if (status == 200) {
         rw_buf_add(out, c->answer.body.p, c->answer.body.n);
-        if (!out->failed)
-            return RW_OK;
-        rc = RW_E_NOMEM;
+        return out->failed ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory") : RW_OK;
     }
-    if (rc)
-        return rw_err_set(ret_err, rc, "no answer from %s: %s", c->host, rw_code_text(rc));
     const bool is_refusal = status == 400 || status == 401 || status == 403;
     return rw_err_set(ret_err, is_refusal ? RW_E_AUTH : RW_E_REFUSED,
                       "%s has answered with status %d", c->host, status);
@@ -86,14 +149,13 @@ int rw_web_fetch(const struct rw_env *env, struct rw_dialer *dialer,
                  const struct rw_web_request *request, struct rw_buf *out, struct rw_err *ret_err)
 {
     const struct jaas_settings settings = {{jaas_setting}, request->jaas};
-    struct rw_web_call c = {.deadline_us = rw_mono_us(env->clock) + FETCH_US,
+    struct rw_web_call c = {.url = request->url,
+                            .is_secure = rw_text_begins(rw_str(request->url), "https:"),
+                            .deadline_us = rw_mono_us(env->clock) + FETCH_US,
                             .body_max = RW_DOCUMENT_MAX};
-    struct rw_stream *stream;
     if (rw_web_path(request->url))
         return rw_small_file_read(env->vfs, rw_web_path(request->url), out, ret_err);
-    if (!parse_url(request->url, &c))
-        return rw_web_check_url(request->url, ret_err);
-    int rc = rw_web_dial(&c, env, dialer, NULL, &settings.base, FETCH_US, &stream, ret_err);
+    int rc = rw_web_check_url(request->url, ret_err);
     if (rc)
         return rc;
     rw_buf_add_str(&c.headers, "Accept: application/json\r\n");
@@ -102,8 +164,14 @@ int rw_web_fetch(const struct rw_env *env, struct rw_dialer *dialer,
         rw_web_add_field(&c.form, "grant_type", "client_credentials");
         rw_web_add_field(&c.form, "scope", request->client->scope);
     }
-    rc = take_document(&c, rw_web_exchange(&c, env->clock, stream, ret_err), out, ret_err);
-    rw_stream_close(stream);
+    struct rw_err why;
+    rc = rw_web_send(&c, env->vfs, dialer, NULL, &settings.base, &why);
+    if (rc == RW_OK)
+        rc = take_document(&c, out, ret_err);
+    else if (c.host[0])
+        rw_err_set(ret_err, rc, "no answer from %s: %s", c.host, why.text);
+    else
+        rw_err_set(ret_err, rc, "%s", why.text);
     rw_web_call_deinit(&c);
     return rc;
 }

@@ -1,10 +1,11 @@
-/* Small documents from files and web servers: key stores, key sets, tokens. Everything blocks. */
+/* HTTP requests, and small documents from files and web servers: key stores, key sets, tokens.
+ * Everything blocks. */
 #pragma once
 
 #include "base/buf.h"
-#include "env/dial.h"
-#include "env/env.h"
+#include "env/web.h"
 #include "sasl/jaas.h"
+#include "tls/tls.h"
 
 struct rw_sasl_login;
 
@@ -14,6 +15,23 @@ enum { RW_DOCUMENT_MAX = 1 << 20 };
 RW_MUST int rw_small_file_read(struct rw_vfs *vfs, const char *path, struct rw_buf *out,
                                struct rw_err *ret_err);
 
+/* ---- requests ---- */
+
+/* Takes "host", "host:port" or "[::1]:port", with or without "http://" or "https://"; what is not
+ * named stays as it is. Returns what follows; NULL: it is no address. */
+const char *rw_web_take_address(struct rw_web_call *c, const char *text);
+/* Does nothing when the value is NULL. */
+void rw_web_add_field(struct rw_buf *form, const char *name, const char *value);
+void rw_web_add_password(struct rw_buf *headers, const char *user, const char *password);
+/* The dialer's request(). https uses `tls`; where that is NULL, the ssl.* settings; where those are
+ * NULL too, it trusts the system's authorities. */
+RW_MUST int rw_web_send(struct rw_web_call *c, struct rw_vfs *vfs, struct rw_dialer *dialer,
+                        struct rw_tls *tls, const struct rw_settings *settings,
+                        struct rw_err *ret_err);
+void rw_web_call_deinit(struct rw_web_call *c);
+
+/* ---- documents ---- */
+
 struct rw_web_request {
     const char *url;            /* file:/PATH, http://... or https://... */
     const struct rw_jaas *jaas; /* its ssl.* options say whom to trust; default: the system's */
@@ -22,7 +40,7 @@ struct rw_web_request {
 
 /* The path of a file: URL; NULL for others. */
 const char *rw_web_path(const char *url);
-/* RW_E_INVAL with words. Asks nobody. */
+/* Checks the scheme; rw_web_fetch() finds other mistakes. RW_E_INVAL with words. */
 RW_MUST int rw_web_check_url(const char *url, struct rw_err *ret_err);
 /* Appends the document. Gives up after five seconds; follows no redirection. RW_E_AUTH: the status
  * is 400, 401 or 403, or TLS has failed. */

@@ -2,7 +2,7 @@
 foreach name : ['access', 'ingest', 'senders', 'native', 'loki', 'reading', 'containers', 'piping', 'dialects']
   test('http ' + name, python, args: [files(name + '.py'), rollway_exe], protocol: 'tap', timeout: 180)
 endforeach
-foreach name : ['alerts', 'alert_teams', 'alert_delivery', 'times', 'statuses', 'shipped', 'retriable']
+foreach name : ['alerts', 'alert_teams', 'alert_delivery', 'proxy', 'times', 'statuses', 'shipped', 'retriable']
   test('http ' + name, python, args: [files(name + '.py'), rollway_exe], protocol: 'tap', timeout: 400)
 endforeach
 # Debian's Python has the client libraries.

@@ -49,16 +49,11 @@ static bool is_stopped(void *ruler)
 static int exchange(struct rw_receiver *x, struct rw_err *ret_err)
 {
     const struct rw_broker *b = x->ruler->shard->broker;
-    struct rw_stream *stream = NULL;
     if (!b->dialer)
         return RW_E_UNSUPPORTED;
     struct rw_dialer dialer = {b->dialer->ops, is_stopped, x->ruler, NULL};
     x->call.deadline_us = rw_mono_us(b->env->clock) + POST_US;
-    int rc = rw_web_dial(&x->call, b->env, &dialer, NULL, &x->settings, POST_US, &stream, ret_err);
-    if (!rc)
-        rc = rw_web_exchange(&x->call, b->env->clock, stream, ret_err);
-    rw_stream_close(stream);
-    return rc;
+    return rw_web_send(&x->call, b->env->vfs, &dialer, NULL, &x->settings, ret_err);
 }
 
 /* Everybody may read the outcome, while a webhook's answer may echo its URL or the alert's lines.

@@ -11,7 +11,7 @@
 #include "registry/members.h"
 #include "registry/records.h"
 #include "sasl/settings.h"
-#include "tls/http_client.h"
+#include "tls/web.h"
 
 enum {
     ANSWER_US = 60000000,
@@ -99,7 +99,6 @@ static int exchange(struct other *o, struct rw_err *err)
 {
     const struct rw_env *env = rw_os_env();
     struct rw_web_call *c = &o->call;
-    struct rw_stream *stream = NULL;
     struct rw_dialer dialer;
     rw_os_dialer_init(&dialer);
     dialer.canceled = rw_cli_should_stop;
@@ -108,16 +107,12 @@ static int exchange(struct other *o, struct rw_err *err)
     c->path = rw_buf_cstr(&o->path);
     c->body_max = RW_SCHEMA_SET_BYTES_MAX;
     c->deadline_us = rw_mono_us(env->clock) + ANSWER_US;
+    c->connect_timeout_us = rw_cli_int(o->cli, "connect-timeout", 5000) * 1000;
     *err = (struct rw_err){0};
-    int rc = o->path.failed
-                 ? RW_E_NOMEM
-                 : rw_web_dial(c, env, &dialer, o->tls, NULL,
-                               rw_cli_int(o->cli, "connect-timeout", 5000) * 1000, &stream, err);
-    rc = rc ? rc : rw_web_exchange(c, env->clock, stream, err);
-    rw_stream_close(stream);
+    const int rc =
+        o->path.failed ? RW_E_NOMEM : rw_web_send(c, env->vfs, &dialer, o->tls, NULL, err);
     o->body = (struct rw_str){rw_buf_cstr(&c->answer.body), (int32_t)c->answer.body.n};
-    /* JSON tells by itself whether it is whole. */
-    return rc == RW_E_CLOSED && c->answer.part == RW_WEB_UNTIL_CLOSED ? RW_OK : rc;
+    return rc;
 }
 
 /* GET /ROUTE[/SUBJECT]REST. Any status of HTTP is a success. */

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/command.h"
-#include "tls/http_client.h"
+#include "tls/web.h"
 
 enum { RW_DEFAULT_HTTP_PORT = 9644 };
 

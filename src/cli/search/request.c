@@ -31,7 +31,8 @@ int rw_search_request_aim(struct rw_search_request *r, struct rw_cli *cli)
     if (address != url && !strchr(address, '/') && (!brokers || *brokers))
         r->asks_broker = cli;
     r->token = getenv("ROLLWAY_HTTP_TOKEN");
-    r->connect_timeout_us = rw_cli_int(cli, "connect-timeout", 5000) * 1000;
+    r->call.is_direct = true; /* as are the commands' other connections to brokers */
+    r->call.connect_timeout_us = rw_cli_int(cli, "connect-timeout", 5000) * 1000;
     r->call.deadline_us =
         timeout_ms > 0 ? rw_mono_us(rw_os_env()->clock) + timeout_ms * 1000 : INT64_MAX;
     return RW_EXIT_OK;
@@ -87,7 +88,6 @@ int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
     const struct rw_client_security *s = r->security;
     struct rw_web_call *c = &r->call;
     struct rw_dialer dialer;
-    struct rw_stream *stream = NULL;
     rw_os_dialer_init(&dialer);
     dialer.canceled = rw_cli_should_stop;
     rw_buf_clear(&c->headers);
@@ -102,16 +102,17 @@ int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
     if (rc)
         return rc;
     r->asks_broker = NULL;
-    rc = rw_web_dial(c, rw_os_env(), &dialer, s ? s->tls : NULL, s ? &s->settings : NULL,
-                     r->connect_timeout_us, &stream, ret_err);
-    if (!rc)
-        rc = add_login(r, &dialer, ret_err);
-    if (!rc)
-        rc = rw_web_exchange(c, rw_os_env()->clock, stream, ret_err);
-    rw_stream_close(stream);
-    if (rc && !ret_err->code)
-        rw_err_set(ret_err, rc, "%s from %s:%u: %s",
-                   c->answer.status ? "incomplete response" : "no HTTP response", c->host, c->port,
-                   rw_code_text(rc));
-    return rc;
+    if ((rc = add_login(r, &dialer, ret_err)))
+        return rc;
+    struct rw_err why;
+    rc =
+        rw_web_send(c, rw_os_env()->vfs, &dialer, s ? s->tls : NULL, s ? &s->settings : NULL, &why);
+    if (!rc && c->answer.status == 200 && !c->answer.is_delimited)
+        rc = rw_err_set(&why, RW_E_CLOSED, "%s", rw_code_text(RW_E_CLOSED));
+    if (rc == RW_E_BROKER)
+        return rw_err_set(ret_err, rc, "%s", why.text);
+    return rc ? rw_err_set(ret_err, rc, "%s from %s:%u: %s",
+                           c->answer.status ? "incomplete response" : "no HTTP response", c->host,
+                           c->port, why.text)
+              : RW_OK;
 }

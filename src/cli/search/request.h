@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/security.h"
-#include "tls/http_client.h"
+#include "tls/web.h"
 
 struct rw_cli;
 
@@ -12,7 +12,6 @@ struct rw_search_request {
     const char *path;           /* NULL: that of searches */
     /* Whom to trust, and the login without a token; may be NULL. */
     struct rw_client_security *security;
-    int64_t connect_timeout_us;
     struct rw_cli *asks_broker; /* not NULL: the first request must find the HTTP port */
 };
 

@@ -18,7 +18,9 @@
 #include "os/socket_out.h"
 #include "os/task.h"
 #include "os/ticks.h"
+#include "os/web.h"
 #include "os/word.h"
+#include "tls/web.h"
 
 enum { BATCH_BYTES = 256 * 1024, DRAIN_MS = 2000, TIMEOUT_MS = 30000, FAILURES = 5 };
 #define TELL_EVERY_NS 10000000000ll
@@ -280,13 +282,17 @@ static bool can_compress(enum rw_codec codec)
     return !rc;
 }
 
-/* OpenSSL, too, is loaded now. */
+/* OpenSSL and libcurl, too, are loaded now. OpenSSL comes first, or libcurl would have it cleaned
+ * up at exit. */
 static int load_security(struct rw_lg_broker *b, struct rw_err *ret_err)
 {
     extern char **environ;
     struct rw_err why;
     if (b->client_config[0] && !b->security &&
         rw_client_security_load(rw_os_env()->vfs, b->client_config, environ, &b->security, &why))
+        return rw_err_set(ret_err, why.code, "client.config: %s", why.text);
+    const char *url = b->security ? b->security->login.token_url : NULL;
+    if (url && !rw_web_path(url) && (rw_openssl_load(&why) || rw_curl_load(&why)))
         return rw_err_set(ret_err, why.code, "client.config: %s", why.text);
     b->ship.security = b->security;
     return RW_OK;
