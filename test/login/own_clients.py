@@ -133,13 +133,21 @@ def _():
         time.sleep(0.25)
 
 
-@scenario("the logging library ships over SASL_SSL")
-def _():
+@scenario("the logging library ships over SASL_SSL", "app", False)
+@scenario("the logging library ships with a token from an endpoint", "app-by-token", True)
+def ships(topic, by_token):
+    login = SCRAM
+    if by_token:
+        server = http.server.HTTPServer(("127.0.0.1", 0), Endpoint)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        login = (*SASL_SSL, "sasl.mechanism=OAUTHBEARER",
+                 "sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:%d" % server.server_port,
+                 'sasl.jaas.config=M required clientId="id" clientSecret="s" scope="a b";')
     settings = {
         "type": "broker",
         "brokers": "127.0.0.1:%d" % broker.ports["S"],
-        "topic": "app",
-        "client.config": client_file("S", *SCRAM),
+        "topic": topic,
+        "client.config": client_file("S", *login),
         "spool.dir": here("spool"),
         "compression": "none",
         "close.drain": "60s",
@@ -147,7 +155,7 @@ def _():
     text = "".join("appender.out.%s = %s\n" % pair for pair in settings.items())
     file = write(here("logger.conf"), "rings.dir = none\n" + text)
     rollway("logger", "--config", file, "in confidence")
-    assert b"in confidence" in broker.fetch_batches("app")[1]
+    assert b"in confidence" in broker.fetch_batches(topic)[1]
 
 
 @scenario("rollway secure: a node that only its administrator can use, and new certificates for it")
