@@ -22,7 +22,9 @@ MODULES = {
     "liblz4": "liblz4-dev",
     "zlib": "zlib1g-dev",
     "libdeflate": "libdeflate-dev",
+    "snappy": "libsnappy-dev",
     "libmd": "libmd-dev",
+    "libcurl": "libcurl4-openssl-dev",
     "openssl >= 3.0": "libssl-dev",
 }
 SOURCES = ["LICENSE", "meson.build", "meson_options.txt", "pyproject.toml"]
