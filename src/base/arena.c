@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 
 #define FIRST_CHUNK 2048u
 #define LARGE_CHUNK 65536u
@@ -66,10 +67,16 @@ static bool grow(struct rw_arena *a, size_t need)
     return true;
 }
 
+/* A size that no memory has exceeds any limit. */
+static void *refuse_overflow(const struct rw_arena *a)
+{
+    return a->limit ? NULL : rw_out_of_memory();
+}
+
 void *rw_arena_alloc_more(struct rw_arena *a, size_t size)
 {
     if (size > SIZE_MAX - sizeof(struct rw_arena_chunk) - 7)
-        return NULL;
+        return refuse_overflow(a);
     size = (size + 7) & ~(size_t)7;
     if (a->limit && (size > a->limit || a->used > a->limit - size))
         return NULL;
@@ -93,7 +100,8 @@ void *rw_arena_zalloc(struct rw_arena *a, size_t size)
 void *rw_arena_array(struct rw_arena *a, size_t count, size_t size)
 {
     size_t total;
-    return __builtin_mul_overflow(count, size, &total) ? NULL : rw_arena_zalloc(a, total);
+    return __builtin_mul_overflow(count, size, &total) ? refuse_overflow(a)
+                                                       : rw_arena_zalloc(a, total);
 }
 
 char *rw_arena_cstr(struct rw_arena *a, struct rw_str s)
@@ -121,7 +129,7 @@ char *rw_arena_printf(struct rw_arena *a, const char *format, ...)
     va_copy(again, args);
     char text[256]; /* most are short, and need no second pass */
     int n = vsnprintf(text, sizeof(text), format, args);
-    char *p = n < 0 ? NULL : rw_arena_alloc(a, (size_t)n + 1);
+    char *p = n < 0 ? refuse_overflow(a) : rw_arena_alloc(a, (size_t)n + 1);
     if (p && (size_t)n < sizeof(text))
         memcpy(p, text, (size_t)n + 1);
     else if (p)

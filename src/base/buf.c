@@ -5,6 +5,7 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 
 void rw_buf_init(struct rw_buf *b)
 {
@@ -23,6 +24,12 @@ void rw_buf_clear(struct rw_buf *b)
     b->failed = false;
 }
 
+static void refuse_overflow(struct rw_buf *b)
+{
+    (void)rw_out_of_memory();
+    b->failed = true;
+}
+
 bool rw_buf_reserve(struct rw_buf *b, size_t extra)
 {
     if (b->failed)
@@ -31,7 +38,7 @@ bool rw_buf_reserve(struct rw_buf *b, size_t extra)
         return true;
     size_t need, cap = b->cap ? b->cap : 64;
     if (__builtin_add_overflow(b->n, extra, &need) || ++need == 0) {
-        b->failed = true;
+        refuse_overflow(b);
         return false;
     }
     while (cap < need)
@@ -100,7 +107,7 @@ void rw_buf_vprintf(struct rw_buf *b, const char *format, va_list args)
     char text[256]; /* most are short, and need no second pass */
     int n = vsnprintf(text, sizeof(text), format, args);
     if (n < 0)
-        b->failed = true;
+        refuse_overflow(b);
     else if (rw_buf_reserve(b, (size_t)n)) {
         if ((size_t)n < sizeof(text))
             memcpy(b->p + b->n, text, (size_t)n + 1);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/heap.h"
+#include "base/out_of_memory.h"
 
 struct rw_heap rw_heap = {malloc, calloc, realloc, free};
 
@@ -14,6 +15,20 @@ static atomic_uint_fast64_t fail_at;
 static atomic_uint_fast64_t counted;
 static atomic_int fail_sticky;
 static atomic_int armed;
+
+static void (*end_process)(void);
+
+void rw_on_out_of_memory(void (*end)(void))
+{
+    end_process = end;
+}
+
+void *rw_out_of_memory(void)
+{
+    if (end_process)
+        end_process();
+    return NULL;
+}
 
 static bool refused(void)
 {
@@ -26,29 +41,32 @@ static bool refused(void)
 
 void *rw_alloc(size_t size)
 {
-    return refused() ? NULL : rw_heap.allocate(size ? size : 1);
+    void *block = refused() ? NULL : rw_heap.allocate(size ? size : 1);
+    return block ? block : rw_out_of_memory();
 }
 
 void *rw_zalloc(size_t size)
 {
-    return refused() ? NULL : rw_heap.allocate_zeroed(1, size ? size : 1);
+    void *block = refused() ? NULL : rw_heap.allocate_zeroed(1, size ? size : 1);
+    return block ? block : rw_out_of_memory();
 }
 
 void *rw_realloc(void *p, size_t size)
 {
-    return refused() ? NULL : rw_heap.resize(p, size ? size : 1);
+    void *block = refused() ? NULL : rw_heap.resize(p, size ? size : 1);
+    return block ? block : rw_out_of_memory();
 }
 
 void *rw_alloc_array(size_t count, size_t size)
 {
     size_t total;
-    return __builtin_mul_overflow(count, size, &total) ? NULL : rw_alloc(total);
+    return __builtin_mul_overflow(count, size, &total) ? rw_out_of_memory() : rw_alloc(total);
 }
 
 void *rw_realloc_array(void *p, size_t count, size_t size)
 {
     size_t total;
-    return __builtin_mul_overflow(count, size, &total) ? NULL : rw_realloc(p, total);
+    return __builtin_mul_overflow(count, size, &total) ? rw_out_of_memory() : rw_realloc(p, total);
 }
 
 void *rw_array_grow(void *p, size_t n, size_t *cap, size_t size)
