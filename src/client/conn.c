@@ -259,6 +259,9 @@ int rw_conn_receive(struct rw_client_conn *c, struct rw_arena *arena, int64_t ti
     return RW_OK;
 }
 
+/* For an arena without a limit: a response may decode into many times its size. */
+#define DECODED_BYTES_MAX (1u << 30)
+
 int rw_conn_decode(struct rw_client_conn *c, struct rw_conn_reply *reply, void **ret_response,
                    struct rw_client_err *err)
 {
@@ -266,7 +269,11 @@ int rw_conn_decode(struct rw_client_conn *c, struct rw_conn_reply *reply, void *
     void *m = rw_arena_zalloc(reply->body.arena, api->response_size);
     if (!m)
         return rw_client_no_memory(err);
+    struct rw_arena *arena = reply->body.arena;
+    const size_t limit = arena->limit;
+    arena->limit = limit ? limit : arena->used + DECODED_BYTES_MAX;
     int rc = api->response_read(&reply->body, reply->request.version, m);
+    arena->limit = limit;
     if (rc != RW_OK)
         return rw_client_fail(err, rc, "%s: the response from %s cannot be parsed: %s", api->name,
                               c->address, rw_code_text(rc));
