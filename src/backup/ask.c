@@ -12,17 +12,16 @@ enum rw_config_scope rw_backup_scope_of(int8_t resource_type)
                                                 : RW_SCOPE_BROKER;
 }
 
-/* Rollway reports its own keys only if the request names them. False: no memory. */
-static bool name_all_keys(struct rw_settings_query *asked, struct rw_arena *arena)
+/* Rollway reports its own keys only if the request names them. */
+static void name_all_keys(struct rw_settings_query *asked, struct rw_arena *arena)
 {
     const enum rw_config_scope scope = rw_backup_scope_of(asked->of.type);
     size_t n;
     const struct rw_config_key *keys = rw_config_table(&n);
     asked->keys = rw_arena_array(arena, n, sizeof(*asked->keys));
-    for (size_t i = 0; asked->keys && i < n; i++)
+    for (size_t i = 0; i < n; i++)
         if (keys[i].scope == scope)
             asked->keys[asked->n_keys++] = rw_str(keys[i].name);
-    return asked->keys;
 }
 
 /* Kafka may reorder the results. */
@@ -51,8 +50,8 @@ int rw_source_describe_settings(struct rw_admin *a, struct rw_settings_batch bat
     struct rw_settings_query query = {.of = *batch.of};
     struct rw_settings_query *queries = rw_admin_rows(arena, batch.n, sizeof(query));
     void *response = NULL;
-    if (!queries || (!batch.is_kafka && !name_all_keys(&query, arena)))
-        return rw_client_no_memory(a->err);
+    if (!batch.is_kafka)
+        name_all_keys(&query, arena);
     for (int32_t i = 0; i < batch.n; i++) {
         queries[i] = query;
         queries[i].of = batch.of[i];
@@ -96,17 +95,16 @@ static enum rw_setting_origin origin_of(int8_t type, int8_t source)
                                          : RW_SETTING_IS_TOLD;
 }
 
-bool rw_source_known_settings(const struct rw_describe_configs_response_resource *result,
+void rw_source_known_settings(const struct rw_describe_configs_response_resource *result,
                               struct rw_arena *arena, struct rw_known_settings *into)
 {
     *into =
         (struct rw_known_settings){rw_admin_rows(arena, result->n_configs, sizeof(*into->at)), 0};
-    for (int32_t i = 0; into->at && i < result->n_configs; i++) {
+    for (int32_t i = 0; i < result->n_configs; i++) {
         const struct rw_describe_configs_response_config *k = &result->configs[i];
         into->at[into->n++] = (struct rw_known_setting){
             k->name, k->value, origin_of(result->resource_type, k->config_source)};
     }
-    return into->at;
 }
 
 int rw_backup_fetch_users(struct rw_admin *a, struct rw_buf *out)
@@ -127,26 +125,24 @@ int rw_backup_fetch_users(struct rw_admin *a, struct rw_buf *out)
         rw_buf_printf(out, "%.*s\n", line.n > 0 ? line.n : 0, line.p);
     }
     rw_arena_deinit(&arena);
-    return !rc && out->failed ? rw_client_no_memory(a->err) : rc;
+    return rc;
 }
 
 static int parse_line(struct rw_str line, struct rw_buf *bytes, struct rw_meta_records *list)
 {
     struct rw_meta_record record;
     rw_buf_clear(bytes);
-    int rc = rw_base64_decode(RW_BASE64_STANDARD, line, bytes);
-    if (rc)
-        return rc == RW_E_NOMEM ? rc : RW_E_CORRUPT;
+    if (rw_base64_decode(RW_BASE64_STANDARD, line, bytes))
+        return RW_E_CORRUPT;
     /* The record points into it. */
     const char *kept =
         rw_arena_cstr(list->arena, (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n});
-    rc = kept ? rw_meta_record_decode(rw_slice(kept, bytes->n), list->arena, &record) : RW_E_NOMEM;
+    const int rc = rw_meta_record_decode(rw_slice(kept, bytes->n), list->arena, &record);
     if (rc || record.type != RW_USER_SCRAM_CREDENTIAL_RECORD)
         return rc ? rc : RW_E_CORRUPT;
     struct rw_user_scram_credential_record *added = rw_meta_add(list, record.type);
-    if (added)
-        *added = *(const struct rw_user_scram_credential_record *)record.m;
-    return added ? RW_OK : RW_E_NOMEM;
+    *added = *(const struct rw_user_scram_credential_record *)record.m;
+    return RW_OK;
 }
 
 int rw_backup_parse_users(struct rw_str lines, struct rw_meta_records *list)

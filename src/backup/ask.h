@@ -24,8 +24,8 @@ RW_MUST int rw_source_describe_settings(
 /* Fails with that error. */
 RW_MUST int rw_source_check_settings(struct rw_admin *a,
                                      const struct rw_describe_configs_response_resource *result);
-/* They point into the result. False: no memory. */
-bool rw_source_known_settings(const struct rw_describe_configs_response_resource *result,
+/* They point into the result. */
+void rw_source_known_settings(const struct rw_describe_configs_response_resource *result,
                               struct rw_arena *arena, struct rw_known_settings *into);
 /* Every key of a topic, a group or a broker, also Rollway's own. */
 RW_MUST int rw_backup_describe_settings(

@@ -11,18 +11,17 @@
 #include "log/checkpoint.h"
 #include "log/path.h"
 
-int rw_backup_copy_init(struct rw_backup_copy *c, const struct rw_env *env)
+void rw_backup_copy_init(struct rw_backup_copy *c, const struct rw_env *env)
 {
-    return rw_backup_copy_init_like(c, &(struct rw_backup_copy){.env = env});
+    rw_backup_copy_init_like(c, &(struct rw_backup_copy){.env = env});
 }
 
-int rw_backup_copy_init_like(struct rw_backup_copy *c, const struct rw_backup_copy *other)
+void rw_backup_copy_init_like(struct rw_backup_copy *c, const struct rw_backup_copy *other)
 {
     *c = *other;
     c->done = 0;
     c->chunk = rw_alloc(RW_BACKUP_CHUNK);
     c->other = rw_alloc(RW_BACKUP_CHUNK);
-    return c->chunk && c->other ? RW_OK : RW_E_NOMEM;
 }
 
 void rw_backup_copy_deinit(struct rw_backup_copy *c)
@@ -301,10 +300,11 @@ int rw_backup_load_file(const struct rw_backup_copy *c, const char *dir, const c
     int rc = open_in(c, dir, name, &in);
     if (rc)
         return rc;
-    if ((rc = in->ops->size(in, &size)) == RW_OK && size > 0) {
-        uint8_t *to = size <= RW_SMALL_FILE_MAX ? rw_buf_extend(out, (size_t)size) : NULL;
-        rc = to ? read_all(in, 0, to, (size_t)size) : out->failed ? RW_E_NOMEM : RW_E_TOO_BIG;
-    }
+    rc = in->ops->size(in, &size);
+    if (!rc && size > RW_SMALL_FILE_MAX)
+        rc = RW_E_TOO_BIG;
+    if (!rc && size > 0)
+        rc = read_all(in, 0, rw_buf_extend(out, (size_t)size), (size_t)size);
     rw_file_close(in);
     return rc;
 }
@@ -342,9 +342,8 @@ int rw_backup_save(const struct rw_backup_copy *c, const char *dir, const char *
     rw_backup_print(&text, b);
     int rc = rw_path_join(&path, dir, name, NULL);
     if (!rc)
-        rc = text.failed         ? RW_E_NOMEM
-             : rw_in_bucket(dir) ? c->bucket->put(path.s, NULL, text.p, text.n)
-                                 : rw_file_replace(c->env, path.s, text.p, text.n, true);
+        rc = rw_in_bucket(dir) ? c->bucket->put(path.s, NULL, text.p, text.n)
+                               : rw_file_replace(c->env, path.s, text.p, text.n, true);
     rw_buf_deinit(&text);
     return rc;
 }

@@ -50,9 +50,9 @@ struct rw_backup_copy {
 
 #define RW_BACKUP_CHUNK (1u << 20)
 
-RW_MUST int rw_backup_copy_init(struct rw_backup_copy *c, const struct rw_env *env);
+void rw_backup_copy_init(struct rw_backup_copy *c, const struct rw_env *env);
 /* With the settings of another, for a second thread. */
-RW_MUST int rw_backup_copy_init_like(struct rw_backup_copy *c, const struct rw_backup_copy *other);
+void rw_backup_copy_init_like(struct rw_backup_copy *c, const struct rw_backup_copy *other);
 void rw_backup_copy_deinit(struct rw_backup_copy *c);
 bool rw_backup_copy_is_stopped(const struct rw_backup_copy *c);
 void rw_backup_copy_advance(struct rw_backup_copy *c, uint64_t bytes);

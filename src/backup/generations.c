@@ -29,14 +29,10 @@ bool rw_generation_is_single(const struct rw_generation *name)
     return strcmp(name->id, SINGLE) == 0;
 }
 
-static int add_generation(struct rw_generations *all, struct rw_generation g)
+static void add_generation(struct rw_generations *all, struct rw_generation g)
 {
-    struct rw_generation *at = rw_array_grow(all->at, all->n, &all->cap, sizeof(*at));
-    if (!at)
-        return RW_E_NOMEM;
-    all->at = at;
-    at[all->n++] = g;
-    return RW_OK;
+    all->at = rw_array_grow(all->at, all->n, &all->cap, sizeof(*all->at));
+    all->at[all->n++] = g;
 }
 
 /* Other names are passed over: an unfinished manifest, or somebody else's file. */
@@ -52,7 +48,9 @@ static int add_if_manifest(void *arg, const char *name)
     if (!rw_time_parse(rw_str(time), &ms))
         return RW_OK;
     const struct rw_generation g = named_by(ms);
-    return strncmp(g.id, name, n) == 0 ? add_generation(arg, g) : RW_OK;
+    if (strncmp(g.id, name, n) == 0)
+        add_generation(arg, g);
+    return RW_OK;
 }
 
 static int by_time(const void *left, const void *right)
@@ -68,8 +66,10 @@ int rw_generations_list(const struct rw_backup_copy *c, const char *dest,
     struct rw_backup single;
     struct rw_path folder;
     int rc = rw_backup_load(c, dest, RW_BACKUP_MANIFEST, &single);
-    if (rc == RW_OK || rc == RW_E_CORRUPT || rc == RW_E_UNSUPPORTED)
-        rc = add_generation(&all, (struct rw_generation){SINGLE, single.made_ms});
+    if (rc == RW_OK || rc == RW_E_CORRUPT || rc == RW_E_UNSUPPORTED) {
+        add_generation(&all, (struct rw_generation){SINGLE, single.made_ms});
+        rc = RW_OK;
+    }
     rw_backup_deinit(&single);
     if (rc == RW_OK || rc == RW_E_NOT_FOUND)
         rc = rw_path_join(&folder, dest, RW_GENERATIONS_FOLDER, NULL);

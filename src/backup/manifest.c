@@ -29,11 +29,8 @@ static const char *const fact_words[RW_FACT_KINDS] = {
 
 int rw_backup_add_fact(struct rw_backup *b, enum rw_backup_fact_kind kind, const char *format, ...)
 {
-    struct rw_backup_fact *all = rw_array_grow(b->facts, b->n_facts, &b->cap_facts, sizeof(*all));
-    if (!all)
-        return RW_E_NOMEM;
-    b->facts = all;
-    struct rw_backup_fact *f = &all[b->n_facts];
+    b->facts = rw_array_grow(b->facts, b->n_facts, &b->cap_facts, sizeof(*b->facts));
+    struct rw_backup_fact *f = &b->facts[b->n_facts];
     va_list args;
     va_start(args, format);
     const int n = vsnprintf(f->text, sizeof(f->text), format, args);
@@ -72,14 +69,10 @@ int64_t rw_backup_base_of(const struct rw_backup_file *file)
                                                                                            : -1;
 }
 
-int rw_backup_add_file(struct rw_backup_files *files, const struct rw_backup_file *file)
+void rw_backup_add_file(struct rw_backup_files *files, const struct rw_backup_file *file)
 {
-    struct rw_backup_file *at = rw_array_grow(files->at, files->n, &files->cap, sizeof(*at));
-    if (!at)
-        return RW_E_NOMEM;
-    files->at = at;
+    files->at = rw_array_grow(files->at, files->n, &files->cap, sizeof(*files->at));
     files->at[files->n++] = *file;
-    return RW_OK;
 }
 
 void rw_backup_log_deinit(struct rw_backup_log *log)
@@ -88,16 +81,10 @@ void rw_backup_log_deinit(struct rw_backup_log *log)
     log->files = (struct rw_backup_files){0};
 }
 
-int rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *log)
+void rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *log)
 {
-    struct rw_backup_log *logs = rw_array_grow(b->logs, b->n, &b->cap, sizeof(*logs));
-    if (!logs) {
-        rw_free(log->files.at);
-        return RW_E_NOMEM;
-    }
-    b->logs = logs;
+    b->logs = rw_array_grow(b->logs, b->n, &b->cap, sizeof(*b->logs));
     b->logs[b->n++] = *log;
-    return RW_OK;
 }
 
 const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char *name)
@@ -108,20 +95,16 @@ const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char
     return NULL;
 }
 
-int rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name)
+void rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name)
 {
     const struct rw_backup_log *old = rw_backup_find(before, name);
     if (!old)
-        return RW_OK;
+        return;
     struct rw_backup_log copy = *old;
     copy.files = (struct rw_backup_files){0};
-    int rc = RW_OK;
-    for (size_t i = 0; i < old->files.n && !rc; i++)
-        rc = rw_backup_add_file(&copy.files, &old->files.at[i]);
-    if (!rc)
-        return rw_backup_add_log(now, &copy);
-    rw_backup_log_deinit(&copy);
-    return rc;
+    for (size_t i = 0; i < old->files.n; i++)
+        rw_backup_add_file(&copy.files, &old->files.at[i]);
+    rw_backup_add_log(now, &copy);
 }
 
 void rw_backup_deinit(struct rw_backup *b)
@@ -241,7 +224,9 @@ static int parse_file(struct rw_backup_files *files, const char *text)
 {
     struct rw_backup_file f;
     const int rc = read_file(text, &f);
-    return rc ? rc : rw_backup_add_file(files, &f);
+    if (!rc)
+        rw_backup_add_file(files, &f);
+    return rc;
 }
 
 static int parse_number(const char *text, int64_t *ret)
@@ -305,7 +290,8 @@ static int parse_line(struct rw_backup *b, char *line)
         if (!name_is_plain(rest) || strlen(rest) >= sizeof(log.name))
             return RW_E_CORRUPT;
         memcpy(log.name, rest, strlen(rest) + 1);
-        return rw_backup_add_log(b, &log);
+        rw_backup_add_log(b, &log);
+        return RW_OK;
     }
     if (b->n && b->is_generation && strcmp(line, "origin") == 0)
         return parse_origin(&b->logs[b->n - 1], rest);
@@ -416,6 +402,5 @@ void rw_backup_print(struct rw_buf *out, const struct rw_backup *b)
             print_origin(out, log);
         print_files(out, &log->files);
     }
-    if (!out->failed)
-        rw_buf_printf(out, CHECKSUM "%08" PRIx32 "\n", rw_crc32c(0, out->p + from, out->n - from));
+    rw_buf_printf(out, CHECKSUM "%08" PRIx32 "\n", rw_crc32c(0, out->p + from, out->n - from));
 }

@@ -103,12 +103,12 @@ const char *rw_backup_fact_of(const struct rw_backup *b, enum rw_backup_fact_kin
 /* The offset at which a segment or piece begins. -1: the file is none. */
 int64_t rw_backup_base_of(const struct rw_backup_file *file);
 
-RW_MUST int rw_backup_add_file(struct rw_backup_files *files, const struct rw_backup_file *file);
+void rw_backup_add_file(struct rw_backup_files *files, const struct rw_backup_file *file);
 /* Takes over log->files, also on failure. */
-RW_MUST int rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *log);
+void rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *log);
 const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char *name);
 /* Takes over what the backup before has of that log, if anything. */
-RW_MUST int rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name);
+void rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name);
 void rw_backup_log_deinit(struct rw_backup_log *log);
 void rw_backup_deinit(struct rw_backup *b);
 

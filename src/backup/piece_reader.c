@@ -51,7 +51,7 @@ static int read_more(struct rw_piece_reader *r)
     rw_buf_consume(&r->buf, r->used);
     r->used = 0;
     uint8_t *to = rw_buf_extend(&r->buf, n);
-    rc = to ? rw_file_read_at(r->file, r->read, to, n, &got) : RW_E_NOMEM;
+    rc = rw_file_read_at(r->file, r->read, to, n, &got);
     if (rc)
         return rc;
     r->crc = rw_crc32c(r->crc, to, got);

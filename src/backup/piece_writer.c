@@ -51,7 +51,7 @@ int rw_piece_writer_add(struct rw_piece_writer *w, const struct rw_batch *batch,
     rw_buf_add(&w->rest, bytes.p, bytes.n);
     w->log->end = rw_batch_last_offset(batch) + 1;
     w->log->epoch = (int32_t)rw_max(w->log->epoch, batch->leader_epoch);
-    return w->rest.failed ? RW_E_NOMEM : RW_OK;
+    return RW_OK;
 }
 
 int rw_piece_writer_flush(struct rw_piece_writer *w)
@@ -68,7 +68,9 @@ int rw_piece_writer_flush(struct rw_piece_writer *w)
     rc = rc ? rc : rw_backup_store_open(w->copy, w->stage, w->dir, &piece, &is_copied);
     rc = rc ? rc : rw_backup_sync_dir(w->copy, w->dir);
     w->copied += is_copied;
-    return rc ? rc : rw_backup_add_file(&w->log->files, &piece);
+    if (!rc)
+        rw_backup_add_file(&w->log->files, &piece);
+    return rc;
 }
 
 size_t rw_pieces_to_join(const struct rw_backup_files *pieces)
@@ -98,12 +100,10 @@ int rw_piece_writer_join(struct rw_piece_writer *w)
 {
     const struct rw_backup_files *all = &w->log->files;
     struct rw_backup_log small = {0};
-    int rc = RW_OK;
     RW_ASSERT(w->rest.n == 0);
-    for (size_t i = all->n - rw_pieces_to_join(all); !rc && i < all->n; i++)
-        rc = rw_backup_add_file(&small.files, &all->at[i]);
-    if (!rc && small.files.n > 0)
-        rc = add_again(w, &small);
+    for (size_t i = all->n - rw_pieces_to_join(all); i < all->n; i++)
+        rw_backup_add_file(&small.files, &all->at[i]);
+    const int rc = small.files.n > 0 ? add_again(w, &small) : RW_OK;
     rw_backup_log_deinit(&small);
     return rc;
 }

@@ -124,7 +124,7 @@ int rw_prune_plan(struct rw_pruning *p)
     const bool reads_newest =
         care == RW_READ_ALL || (care == RW_READ_LOCAL && !rw_in_bucket(p->dest));
     p->items = rw_alloc_array(p->all.n, sizeof(*p->items));
-    int rc = p->items ? read_items(p) : RW_E_NOMEM;
+    int rc = read_items(p);
     rc = rc ? rc : decide(p);
     rc = rc ? rc : check_newest(p);
     for (size_t i = 0; !rc && !reads_newest && i < p->all.n; i++)

@@ -31,13 +31,9 @@ static int add_marker(struct rw_record_reader *r, const struct rw_piece_reader *
         return rc; /* compaction empties a marker when its records are gone */
     if ((rc = rw_control_type(&record, &type, &epoch)) || type > RW_CONTROL_COMMIT)
         return rc;
-    struct rw_backup_marker *all =
-        rw_array_grow(r->markers, r->n_markers, &r->cap_markers, sizeof(*all));
-    if (!all)
-        return RW_E_NOMEM;
-    r->markers = all;
-    all[r->n_markers++] = (struct rw_backup_marker){at->batch.producer_id, at->batch.base_offset,
-                                                    type == RW_CONTROL_COMMIT};
+    r->markers = rw_array_grow(r->markers, r->n_markers, &r->cap_markers, sizeof(*r->markers));
+    r->markers[r->n_markers++] = (struct rw_backup_marker){
+        at->batch.producer_id, at->batch.base_offset, type == RW_CONTROL_COMMIT};
     return RW_OK;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 
 static int path_of(const char *dir, const struct rw_backup_file *file, struct rw_path *ret_path)
 {
@@ -28,10 +29,8 @@ int rw_file_set_add(struct rw_file_set *set, const char *dir, const struct rw_ba
     if (rc || rw_file_set_has(set, path.s))
         return rc;
     char *copy = rw_strdup(path.s);
-    if (copy && rw_map_put(&set->paths, rw_hash_str(rw_str(copy)), copy) == RW_OK)
-        return 1;
-    rw_free(copy);
-    return RW_E_NOMEM;
+    rw_assert_allocated(rw_map_put(&set->paths, rw_hash_str(rw_str(copy)), copy));
+    return 1;
 }
 
 void rw_file_set_deinit(struct rw_file_set *set)

@@ -9,7 +9,7 @@ struct rw_file_set {
     struct rw_map paths;
 };
 
-/* 1: it is new there. 0: it was there. RW_E_NOMEM, RW_E_TOO_BIG. */
+/* 1: it is new there. 0: it was there. RW_E_TOO_BIG. */
 int rw_file_set_add(struct rw_file_set *set, const char *dir, const struct rw_backup_file *file);
 bool rw_file_set_has(const struct rw_file_set *set, const char *path);
 void rw_file_set_deinit(struct rw_file_set *set);

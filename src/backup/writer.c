@@ -263,19 +263,16 @@ static bool exchange(struct rw_batch_writer *w)
 
 /* ---- the interface ---- */
 
-/* NULL: no memory. */
 static struct leader *find_leader(struct rw_batch_writer *w, int32_t node)
 {
     RW_LIST_EACH (it, &w->leaders)
         if (RW_CONTAINER(it, struct leader, link)->node == node)
             return RW_CONTAINER(it, struct leader, link);
     struct leader *l = rw_zalloc(sizeof(*l));
-    if (l) {
-        l->node = node;
-        rw_list_init(&l->partitions);
-        rw_list_init(&l->in_flight);
-        rw_list_push(&w->leaders, &l->link);
-    }
+    l->node = node;
+    rw_list_init(&l->partitions);
+    rw_list_init(&l->in_flight);
+    rw_list_push(&w->leaders, &l->link);
     return l;
 }
 
@@ -308,25 +305,17 @@ void rw_write_partition_open(struct rw_write_partition *p, const struct rw_topic
     rw_list_init(&p->link);
 }
 
-/* False: no memory. */
-static bool enqueue(struct rw_batch_writer *w, struct leader *l, struct rw_write_partition *p,
+static void enqueue(struct rw_batch_writer *w, struct leader *l, struct rw_write_partition *p,
                     struct rw_slice batch)
 {
     struct rw_batch header;
     const int rc = rw_batch_decode(batch.p, batch.n, &header);
     RW_ASSERT(rc == RW_OK && header.base_offset == p->next);
     struct batch *b = rw_zalloc(sizeof(*b));
-    if (!b)
-        return false;
     if (batch.n >= LARGE_BATCH_BYTES && w->n_spares > 0)
         b->bytes = w->spares[--w->n_spares];
     rw_buf_clear(&b->bytes);
     rw_buf_add(&b->bytes, batch.p, batch.n);
-    if (b->bytes.failed) {
-        rw_buf_deinit(&b->bytes);
-        rw_free(b);
-        return false;
-    }
     b->partition = p;
     b->base_offset = p->next;
     b->end = p->next = rw_batch_last_offset(&header) + 1;
@@ -335,7 +324,6 @@ static bool enqueue(struct rw_batch_writer *w, struct leader *l, struct rw_write
     rw_list_push(&p->queue, &b->link);
     w->queued_bytes += b->bytes.n;
     l->added_bytes += b->bytes.n;
-    return true;
 }
 
 int rw_batch_writer_add(struct rw_batch_writer *w, struct rw_write_partition *p,
@@ -345,11 +333,8 @@ int rw_batch_writer_add(struct rw_batch_writer *w, struct rw_write_partition *p,
     if (p->err.code)
         return p->err.code;
     struct leader *l = find_leader(w, p->leader);
-    if (!l || !enqueue(w, l, p, batch)) {
-        struct rw_client_err err;
-        rw_client_no_memory(&err);
-        fail_partition(w, p, &err, false);
-    } else if (l->added_bytes >= REQUEST_BYTES) {
+    enqueue(w, l, p, batch);
+    if (l->added_bytes >= REQUEST_BYTES) {
         receive(w, l, false);
         send_queued(w, l);
     }

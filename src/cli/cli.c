@@ -67,14 +67,14 @@ static int terminal_width(void)
     return n < 40 ? 80 : n > 120 ? 120 : (int)n;
 }
 
-int rw_cli_init(struct rw_cli *cli, const struct rw_command_row *table, int argc, char **argv)
+void rw_cli_init(struct rw_cli *cli, const struct rw_command_row *table, int argc, char **argv)
 {
     *cli = (struct rw_cli){.table = table, .program = argc > 0 && *argv[0] ? argv[0] : "rollway"};
     rw_buf_init(&cli->out);
     cli->stdout_tty = isatty(STDOUT_FILENO) == 1;
     cli->stderr_tty = isatty(STDERR_FILENO) == 1;
     cli->width = terminal_width();
-    return rw_parse(table, argc, argv, &cli->parsed);
+    rw_parse(table, argc, argv, &cli->parsed);
 }
 
 void rw_cli_deinit(struct rw_cli *cli)

@@ -23,7 +23,7 @@ struct rw_cli {
     int width;                               /* columns of the terminal */
 };
 
-int rw_cli_init(struct rw_cli *cli, const struct rw_command_row *table, int argc, char **argv);
+void rw_cli_init(struct rw_cli *cli, const struct rw_command_row *table, int argc, char **argv);
 void rw_cli_deinit(struct rw_cli *cli);
 /* Shows text on the terminal through $PAGER, or appends it to standard output. */
 void rw_cli_page(struct rw_cli *cli, struct rw_buf *text);

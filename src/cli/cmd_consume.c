@@ -7,6 +7,7 @@
 
 #include <string.h>
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "cli/group/member.h"
 #include "cli/offsets.h"
 #include "cli/progress_bar.h"
@@ -116,10 +117,7 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
         rc = resolve(c, c->range.to, t, p, n, starts, ends, to);
     for (int i = 0; i < n && rc == RW_OK; i++) {
         int at = rw_consumer_count(c->consumer);
-        int64_t *grown = rw_realloc_array(c->ends, (size_t)at + 1, sizeof(*grown));
-        if (!grown)
-            return rw_client_no_memory(&c->client.err);
-        c->ends = grown;
+        c->ends = rw_realloc_array(c->ends, (size_t)at + 1, sizeof(*c->ends));
         c->has_records |= ends[i] > starts[i];
         c->is_held_back |= c->committed && to[i] >= ends[i] && high_watermarks[i] > ends[i] &&
                            high_watermarks[i] > from[i];
@@ -127,7 +125,7 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
          * offset. */
         if ((c->exit_at_end || c->range.to.kind != RW_POINT_NONE) && to[i] > ends[i])
             to[i] = ends[i];
-        grown[at] = to[i] > from[i] ? to[i] : from[i];
+        c->ends[at] = to[i] > from[i] ? to[i] : from[i];
         rc = rw_consumer_assign(c->consumer, t->name, p[i], from[i], &c->client.err);
         if (rc == RW_OK && from[i] >= to[i])
             rw_consumer_pause(c->consumer, at);
@@ -150,15 +148,15 @@ static int assign_topic(struct consume *c, const char *name, const struct rw_pos
     int n = own ? n_own : c->partitions.n ? c->partitions.n : t->n_partitions;
     int32_t *p = rw_alloc_array((size_t)n + 1, sizeof(*p));
     int64_t *work = rw_alloc_array((size_t)n * 5 + 1, sizeof(*work));
-    for (int i = 0; p && i < n; i++)
+    for (int i = 0; i < n; i++)
         p[i] = own ? own[i].partition : c->partitions.n ? c->partitions.v[i] : i;
-    rc = p && work ? assign_partitions(c, t, p, n, work) : rw_client_no_memory(&c->client.err);
+    rc = assign_partitions(c, t, p, n, work);
     rw_free(p);
     rw_free(work);
     return rc;
 }
 
-static int new_consumer(struct consume *c)
+static void new_consumer(struct consume *c)
 {
     struct rw_consumer_options o;
     rw_consumer_options_init(&o);
@@ -166,8 +164,7 @@ static int new_consumer(struct consume *c)
     o.control_records = rw_cli_has(c->cli, "print-control-records");
     c->n_open = 0;
     c->total = c->records;
-    int rc = rw_consumer_new(c->client.cluster, &o, &c->consumer);
-    return rc == RW_OK ? rc : rw_client_no_memory(&c->client.err);
+    rw_assert_allocated(rw_consumer_new(c->client.cluster, &o, &c->consumer));
 }
 
 static void drop_consumer(struct consume *c)
@@ -259,7 +256,7 @@ static int confirm_idle(struct consume *c)
     const int count = rw_consumer_count(c->consumer);
     int32_t *numbers = rw_alloc_array((size_t)count + 1, sizeof(*numbers));
     int64_t *ends = rw_alloc_array((size_t)count + 1, sizeof(*ends));
-    int rc = numbers && ends ? RW_OK : rw_client_no_memory(&c->client.err);
+    int rc = RW_OK;
     for (int from = 0, to = 0; rc == RW_OK && from < count; from = to) {
         const char *topic = rw_consumer_partition(c->consumer, from)->topic;
         for (; to < count && rw_consumer_partition(c->consumer, to)->topic == topic; to++)
@@ -347,7 +344,8 @@ static void note_open_transaction(const struct consume *c)
 /* Returns an exit code. */
 static int read_alone(struct consume *c, const struct rw_name_list *topics)
 {
-    int rc = new_consumer(c);
+    int rc = RW_OK;
+    new_consumer(c);
     for (int i = 0; rc == RW_OK && i < topics->n; i++)
         rc = assign_topic(c, topics->v[i], NULL, 0);
     if (!c->exit_at_end && c->range.to.kind == RW_POINT_NONE && c->partitions.n == 0)
@@ -377,8 +375,6 @@ static int note_beginnings(struct consume *c, struct rw_topic *t)
     const int n = t->n_partitions;
     int32_t *p = rw_arena_array(&c->arena, (size_t)n + 1, sizeof(*p));
     int64_t *starts = rw_arena_array(&c->arena, 3 * (size_t)n + 1, sizeof(*starts));
-    if (!p || !starts)
-        return rw_client_no_memory(&c->client.err);
     int64_t *ends = starts + n, *from = ends + n;
     for (int i = 0; i < n; i++)
         p[i] = i;
@@ -389,8 +385,6 @@ static int note_beginnings(struct consume *c, struct rw_topic *t)
         rc = resolve(c, c->range.from, t, p, n, starts, ends, from);
     for (int i = 0; i < n && rc == RW_OK; i++) {
         struct rw_position *first = rw_positions_add(&c->beginnings, &c->arena, rw_str(t->name), i);
-        if (!first)
-            return rw_client_no_memory(&c->client.err);
         first->offset = from[i];
         first->topic_id = t->id;
     }
@@ -404,7 +398,7 @@ static int join_group(struct consume *c)
     int rc = rw_cli_member_join(c->member, &c->client.err);
     if (rc != RW_OK)
         return rc;
-    rc = new_consumer(c);
+    new_consumer(c);
     for (int i = 0, n; rc == RW_OK && i < m->assigned.n; i += n) {
         const struct rw_position *own = &m->assigned.v[i];
         n = rw_positions_of_topic(&m->assigned, i);

@@ -21,6 +21,7 @@
 #include "cli/record/record_json.h"
 #include "cli/schema/encoder.h"
 #include "base/human.h"
+#include "base/out_of_memory.h"
 #include "cli/times.h"
 #include "client/producer.h"
 #include "share/share.h"
@@ -150,8 +151,7 @@ static int read_more_input(struct produce *p, struct input *in)
     if (in->buf.n >= RECORD_MAX)
         return rw_client_fail(&p->client.err, RW_E_TOO_BIG, "%s: a record is larger than 128 MiB",
                               in->name);
-    if (!rw_buf_reserve(&in->buf, in->buf.n > READ_SIZE ? in->buf.n : READ_SIZE))
-        return rw_client_no_memory(&p->client.err);
+    (void)rw_buf_reserve(&in->buf, in->buf.n > READ_SIZE ? in->buf.n : READ_SIZE);
     if (!wait_input(p, in, &rc))
         return rc == RW_OK ? RW_E_IO : rc;
     ssize_t n = read(in->fd, in->buf.p + in->buf.n, in->buf.cap - in->buf.n - 1);
@@ -388,8 +388,8 @@ static int produce_file(struct produce *p, const char *name)
         rw_cli_note(p->cli, "Type records, one per line; Ctrl-D ends.");
     }
     rw_buf_init(&in.buf);
-    int rc = rw_buf_reserve(&in.buf, READ_SIZE) ? produce_input(p, &in)
-                                                : rw_client_no_memory(&p->client.err);
+    (void)rw_buf_reserve(&in.buf, READ_SIZE);
+    int rc = produce_input(p, &in);
     warn_of_blank_lines(p, &in);
     rw_buf_deinit(&in.buf);
     if (in.fd != STDIN_FILENO)
@@ -408,12 +408,13 @@ static int produce_whole_file(struct produce *p, const char *name)
         return rw_client_fail(&p->client.err, errno == ENOENT ? RW_E_NOT_FOUND : RW_E_PERM,
                               "%s: %s", name, strerror(errno));
     rw_buf_init(&content);
-    while (n > 0 && content.n < RECORD_MAX && rw_buf_reserve(&content, READ_SIZE)) {
+    while (n > 0 && content.n < RECORD_MAX) {
+        (void)rw_buf_reserve(&content, READ_SIZE);
         n = read(fd, content.p + content.n, content.cap - content.n - 1);
         content.n += n > 0 ? (size_t)n : 0;
     }
     int rc = RW_OK;
-    if (content.failed || content.n >= RECORD_MAX)
+    if (content.n >= RECORD_MAX)
         rc = rw_client_fail(&p->client.err, RW_E_TOO_BIG, "%s: more than 128 MiB", name);
     else if (n < 0)
         rc = rw_client_fail(&p->client.err, RW_E_IO, "%s: %s", name, strerror(errno));
@@ -630,20 +631,17 @@ static int run_produce(struct rw_cli *cli)
 {
     struct rw_producer_options o;
     struct produce *p = rw_zalloc(sizeof(*p));
-    if (!p)
-        return rw_cli_out_of_memory(cli);
     p->cli = cli;
     rw_buf_init(&p->in.scratch);
     p->in.headers = rw_alloc_array(RW_FORMAT_HEADERS_MAX, sizeof(*p->in.headers));
-    int rc = p->in.headers ? take_options(p, &o) : rw_cli_out_of_memory(cli);
+    int rc = take_options(p, &o);
     int64_t start = rw_progress_now();
     if (rc == RW_EXIT_OK)
         rc = rw_cli_client_init(&p->client, cli, 0);
     if (rc == RW_EXIT_OK)
         rc = rw_cli_encoder_open(&p->encoder, &p->client, p->topic);
-    if (rc == RW_EXIT_OK && rw_producer_new(p->client.cluster, &o, &p->producer) != RW_OK)
-        rc = rw_cli_out_of_memory(cli);
     if (rc == RW_EXIT_OK) {
+        rw_assert_allocated(rw_producer_new(p->client.cluster, &o, &p->producer));
         rw_progress_start(&p->progress, cli, "records", 0);
         p->input_bytes = size_of_input(cli);
         rc = transfer(p);

@@ -154,7 +154,7 @@ int rw_cli_exit_of(int code);
  * message names
  * --yes). */
 int rw_cli_confirm(struct rw_cli *cli, const char *question);
-/* rw_cli_fail() with these words. */
+/* rw_cli_fail() with these words, for what base/out_of_memory.h does not cover. */
 int rw_cli_out_of_memory(struct rw_cli *cli);
 /* True once SIGINT or SIGTERM arrived: finish what is in hand and return RW_EXIT_INTERRUPTED.
  * A second signal ends the process at once. */

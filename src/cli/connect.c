@@ -4,11 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "base/out_of_memory.h"
 #include "os/dial.h"
 #include "os/os.h"
-
-/* What requests and answers of one command may take. */
-#define CALL_MEMORY (64u << 20)
 
 int rw_cli_wide(struct rw_cli *cli, bool *ret_wide)
 {
@@ -58,8 +56,7 @@ static int make_cluster(struct rw_cli_client *c, int64_t timeout_ms)
     if (rw_cluster_check_addresses(o.brokers, &c->err) != RW_OK)
         return rw_cli_fail(cli, RW_EXIT_USAGE, c->err.hint[0] ? c->err.hint : NULL, "%s",
                            c->err.text);
-    if (rw_cluster_new(rw_os_env(), &c->dialer, &o, &c->cluster) != RW_OK)
-        return rw_cli_out_of_memory(cli);
+    rw_assert_allocated(rw_cluster_new(rw_os_env(), &c->dialer, &o, &c->cluster));
     c->admin = (struct rw_admin){c->cluster, &c->err, tell_wait, .tell_arg = cli};
     if (timeout_ms > 0)
         c->cluster->deadline_us = rw_cluster_now(c->cluster) + timeout_ms * 1000;
@@ -94,7 +91,7 @@ int rw_cli_with_client(struct rw_cli *cli, int64_t timeout_ms,
     struct rw_cli_client client;
     struct rw_arena arena;
     int rc = rw_cli_client_init(&client, cli, timeout_ms);
-    rw_arena_init(&arena, CALL_MEMORY);
+    rw_arena_init(&arena, 0);
     if (rc == RW_EXIT_OK)
         rc = work(cli, &client, &arena);
     rw_arena_deinit(&arena);

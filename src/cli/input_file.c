@@ -11,9 +11,9 @@ int rw_cli_read_file(const char *path, size_t max_bytes, struct rw_buf *out)
     FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
     if (!f)
         return errno;
-    while (out->n <= max_bytes && !out->failed && !feof(f) && !ferror(f))
+    while (out->n <= max_bytes && !feof(f) && !ferror(f))
         rw_buf_add(out, piece, fread(piece, 1, sizeof(piece), f));
-    const int error = ferror(f) ? errno : out->failed ? ENOMEM : out->n > max_bytes ? EFBIG : 0;
+    const int error = ferror(f) ? errno : out->n > max_bytes ? EFBIG : 0;
     if (f != stdin)
         (void)fclose(f);
     return error;

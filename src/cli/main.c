@@ -1,11 +1,13 @@
 /* The rollway program: parse, show help or run the command, flush, exit code. */
 #include <fcntl.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
 #include "base/account.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "cli/cli.h"
 #include "cli/commands.h"
 #include "cli/connect.h"
@@ -13,6 +15,27 @@
 #include "cli/protobuf_loader.h"
 #include "cli/times.h"
 #include "os/machine.h"
+
+/* As after a kill, nothing is flushed, committed or removed: other threads are still at work, and
+ * this one may hold any lock. The first thread to fail tells it. */
+static _Noreturn void exit_with(const char *message)
+{
+    static atomic_flag is_exiting = ATOMIC_FLAG_INIT;
+    while (atomic_flag_test_and_set(&is_exiting))
+        pause();
+    (void)!write(STDERR_FILENO, message, strlen(message));
+    _exit(RW_EXIT_FAILED);
+}
+
+static void exit_out_of_memory(void)
+{
+    exit_with("rollway: out of memory\n");
+}
+
+static void exit_out_of_memory_as_json(void)
+{
+    exit_with("{\"error\":{\"exit_code\":1,\"message\":\"out of memory\",\"hint\":null}}\n");
+}
 
 static int show_wrong(struct rw_cli *cli)
 {
@@ -63,6 +86,8 @@ static int run_command(struct rw_cli *cli, const struct rw_command *command)
         if (rw_typed_is_doubtful(v->reading))
             rw_cli_warn_of_months(v->option->name, v->text);
     }
+    if (command == &rw_cmd_server || command == &rw_cmd_dev)
+        rw_on_out_of_memory(NULL); /* a broker rejects the request, and goes on */
     return command->run ? command->run(cli)
                         : rw_cli_with_client(cli, command->timeout_ms, command->run_with_client);
 }
@@ -131,8 +156,6 @@ static char **words_of_logger(int argc, char **argv)
     if (argc < 1 || strcmp(slash ? slash + 1 : argv[0], name) != 0)
         return NULL;
     char **words = rw_alloc_array((size_t)argc + 2, sizeof(*words));
-    if (!words)
-        return NULL;
     words[0] = argv[0];
     words[1] = name;
     memcpy(words + 2, argv + 1, (size_t)argc * sizeof(*words)); /* with its NULL */
@@ -144,17 +167,17 @@ int main(int argc, char **argv)
     static const struct rw_command_row logger_alone[] = {{.command = &rw_cmd_logger}, {0}};
     struct rw_cli cli;
     rw_accounts_enable();
+    rw_on_out_of_memory(exit_out_of_memory);
     rw_protobuf_loader_offer(".");
     signal(SIGPIPE, SIG_IGN);
     if (!hold_standard_files())
         return RW_EXIT_FAILED;
     signal(SIGXFSZ, SIG_IGN); /* a file above `ulimit -f` is an error of the write */
     char **as_logger = words_of_logger(argc, argv);
-    if (rw_cli_init(&cli, as_logger ? logger_alone : rw_commands, argc + (as_logger != NULL),
-                    as_logger ? as_logger : argv) != RW_OK) {
-        fputs("rollway: out of memory\n", stderr);
-        return RW_EXIT_FAILED;
-    }
+    rw_cli_init(&cli, as_logger ? logger_alone : rw_commands, argc + (as_logger != NULL),
+                as_logger ? as_logger : argv);
+    if (rw_cli_json(&cli))
+        rw_on_out_of_memory(exit_out_of_memory_as_json);
     int rc = dispatch(&cli);
     if (rw_cli_json(&cli) && prints_text(&cli))
         wrap_text(&cli);

@@ -33,7 +33,7 @@ static void make_answer(struct rw_metrics_server *s, const char *request, struct
     const bool is_known =
         rw_text_skip(&rest, "GET /metrics") && rest.n > 0 && rw_text_is_among(rest.p[0], " ?");
     pthread_mutex_lock(&s->lock);
-    const bool has_text = is_known && s->text.n > 0 && !s->text.failed;
+    const bool has_text = is_known && s->text.n > 0;
     rw_buf_printf(out,
                   "HTTP/1.1 %s\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
                   "Content-Length: %zu\r\nConnection: close\r\n\r\n",
@@ -57,7 +57,7 @@ static void answer_client(struct rw_metrics_server *s, int fd)
             (moved = recv(fd, request + n, REQUEST_BYTES - n, 0)) <= 0)
             return;
     make_answer(s, request, &out);
-    for (size_t n = 0; n < out.n && !out.failed; n += (size_t)moved)
+    for (size_t n = 0; n < out.n; n += (size_t)moved)
         if (!is_ready(fd, POLLOUT, deadline_ns) ||
             (moved = send(fd, out.p + n, out.n - n, MSG_NOSIGNAL)) <= 0)
             break;
@@ -118,14 +118,12 @@ int rw_metrics_server_open(struct rw_cli *cli, const char *address,
     if (why)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "--metrics: %s: %s", address, why);
     struct rw_metrics_server *s = rw_zalloc(sizeof(*s));
-    if (s) {
-        s->fd = fd;
-        pthread_mutex_init(&s->lock, NULL);
-    }
-    if (!s || rw_lg_start_thread(&s->thread, serve, s)) {
+    s->fd = fd;
+    pthread_mutex_init(&s->lock, NULL);
+    if (rw_lg_start_thread(&s->thread, serve, s)) {
         rw_free(s);
         close(fd);
-        return rw_cli_out_of_memory(cli);
+        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "cannot start a thread");
     }
     *ret_server = s;
     return RW_EXIT_OK;

@@ -475,8 +475,8 @@ static size_t letters_total(int argc, char **argv)
     return n;
 }
 
-int rw_parse(const struct rw_command_row *table, int argc, char **argv,
-             struct rw_parsed *ret_parsed)
+void rw_parse(const struct rw_command_row *table, int argc, char **argv,
+              struct rw_parsed *ret_parsed)
 {
     *ret_parsed = (struct rw_parsed){.outcome = RW_PARSE_RUN};
     struct parse p = {.table = table, .argv = argv, .argc = argc, .at = 1, .out = ret_parsed};
@@ -484,15 +484,11 @@ int rw_parse(const struct rw_command_row *table, int argc, char **argv,
      * operand. */
     ret_parsed->values = rw_alloc_array(letters_total(argc, argv), sizeof(*ret_parsed->values));
     ret_parsed->operands = rw_alloc_array((size_t)argc + 1, sizeof(*ret_parsed->operands));
-    if (!ret_parsed->values || !ret_parsed->operands) {
-        rw_parsed_deinit(ret_parsed);
-        return RW_E_NOMEM;
-    }
     take_command(&p);
     if (ret_parsed->command && !p.done)
         take_rest(&p);
     if (p.done)
-        return RW_OK;
+        return;
     if (p.help) {
         ret_parsed->outcome = p.help_long ? RW_PARSE_HELP_LONG : RW_PARSE_HELP;
     } else if (!ret_parsed->command) {
@@ -504,7 +500,6 @@ int rw_parse(const struct rw_command_row *table, int argc, char **argv,
             check_operands(&p);
         check_conflicts(&p);
     }
-    return RW_OK;
 }
 
 void rw_parsed_deinit(struct rw_parsed *p)

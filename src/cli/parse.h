@@ -37,9 +37,9 @@ struct rw_parsed {
     char error[300], hint[200];
 };
 
-/* RW_OK (whatever the outcome) or RW_E_NOMEM. Free with rw_parsed_deinit(). */
-RW_MUST int rw_parse(const struct rw_command_row *table, int argc, char **argv,
-                     struct rw_parsed *ret_parsed);
+/* Free with rw_parsed_deinit(). */
+void rw_parse(const struct rw_command_row *table, int argc, char **argv,
+              struct rw_parsed *ret_parsed);
 void rw_parsed_deinit(struct rw_parsed *p);
 
 /* The options every command has; those after rw_global_options_connection only with a broker. */

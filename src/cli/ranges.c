@@ -48,12 +48,9 @@ bool rw_parse_partitions(const char *text, struct rw_int_list *list)
             if (!number(&at, &to) || to < from)
                 return false;
         }
-        int32_t *v = rw_realloc_array(list->v, (size_t)(list->n + to - from + 1), sizeof(*v));
-        if (!v)
-            return false;
-        list->v = v;
+        list->v = rw_realloc_array(list->v, (size_t)(list->n + to - from + 1), sizeof(*list->v));
         for (; from <= to; from++)
-            v[list->n++] = from;
+            list->v[list->n++] = from;
         if (*at != ',')
             break;
         at += 1 + strspn(at + 1, " ");
@@ -80,17 +77,10 @@ void rw_name_list_deinit(struct rw_name_list *l)
     *l = (struct rw_name_list){NULL, 0};
 }
 
-int rw_name_list_add(struct rw_name_list *l, const char *name)
+void rw_name_list_add(struct rw_name_list *l, const char *name)
 {
-    char **v = rw_realloc_array(l->v, (size_t)l->n + 1, sizeof(*v));
-    if (!v)
-        return RW_E_NOMEM;
-    l->v = v;
-    v[l->n] = rw_strdup(name);
-    if (!v[l->n])
-        return RW_E_NOMEM;
-    l->n++;
-    return RW_OK;
+    l->v = rw_realloc_array(l->v, (size_t)l->n + 1, sizeof(*l->v));
+    l->v[l->n++] = rw_strdup(name);
 }
 
 static bool has_name(const struct rw_name_list *l, const char *name)
@@ -118,13 +108,12 @@ static int match(struct rw_cli_client *c, const char *expression, bool internal,
     int rc = expression ? compile(c, expression, &re) : RW_EXIT_OK;
     if (rc != RW_EXIT_OK)
         return rc;
-    for (int i = 0; i < c->cluster->n_topics && rc == RW_EXIT_OK; i++) {
+    for (int i = 0; i < c->cluster->n_topics; i++) {
         const struct rw_topic *t = c->cluster->topics[i];
         if ((t->internal && !internal) || has_name(l, t->name) ||
             (re && rw_regex_match(re, t->name, strlen(t->name), &end) != 1))
             continue;
-        if (rw_name_list_add(l, t->name) != RW_OK)
-            rc = rw_cli_out_of_memory(c->cli);
+        rw_name_list_add(l, t->name);
     }
     rw_regex_free(re);
     return rc;
@@ -136,9 +125,8 @@ int rw_cli_topics(struct rw_cli_client *c, int first, bool regex, bool internal,
     int n = rw_cli_operand_count(c->cli), rc = RW_EXIT_OK;
     if (n > first && !regex) {
         for (int i = first; i < n; i++)
-            if (!has_name(ret_list, rw_cli_operand(c->cli, i)) &&
-                rw_name_list_add(ret_list, rw_cli_operand(c->cli, i)) != RW_OK)
-                return rw_cli_out_of_memory(c->cli);
+            if (!has_name(ret_list, rw_cli_operand(c->cli, i)))
+                rw_name_list_add(ret_list, rw_cli_operand(c->cli, i));
         return RW_EXIT_OK;
     }
     int asked = rw_cluster_refresh(c->cluster, NULL, -1, false, &c->err);

@@ -20,7 +20,7 @@ struct rw_name_list {
 };
 
 void rw_name_list_deinit(struct rw_name_list *l);
-RW_MUST int rw_name_list_add(struct rw_name_list *l, const char *name);
+void rw_name_list_add(struct rw_name_list *l, const char *name);
 /*
  * The topics that the operands from `first` on name: literally, or with `regex` all topics that one
  * of the expressions (regex.h, anchored at both ends) matches. No operands: all topics. Internal

@@ -6,6 +6,7 @@
 #include "backup/create/cluster.h"
 
 #include "backup/schemas/stored.h"
+#include "base/assert.h"
 #include "base/map.h"
 #include "log/checkpoint.h"
 #include "metalog/metalog.h"
@@ -36,8 +37,8 @@ int rw_cluster_copy_file_failed(const struct rw_cluster_copy *c, const char *wha
     return code;
 }
 
-int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
-                           const char *format, ...)
+void rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
+                            const char *format, ...)
 {
     char text[RW_FACT_BYTES];
     va_list args;
@@ -48,10 +49,9 @@ int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind k
     const char *known;
     for (size_t at = 0; (known = rw_backup_next_fact(&c->now.manifest, kind, &at));)
         if (strcmp(known, text) == 0)
-            return RW_OK;
-    return rw_backup_add_fact(&c->now.manifest, kind, "%s", text)
-               ? rw_client_no_memory(c->admin->err)
-               : RW_OK;
+            return;
+    const int rc = rw_backup_add_fact(&c->now.manifest, kind, "%s", text);
+    RW_ASSERT(rc == RW_OK); /* it is one line, and cut to size */
 }
 
 static int write_identity(const struct rw_cluster_copy *c)
@@ -126,9 +126,9 @@ static int store_identity(struct rw_cluster_copy *c)
     if (rc)
         return rw_cluster_copy_cannot_write(c, rc);
     rc = store_file(c, RW_IDENTITY_FILE, &file);
-    if (rc || !rw_backup_add_file(&c->now.manifest.files, &file))
-        return rc;
-    return rw_client_no_memory(c->admin->err);
+    if (!rc)
+        rw_backup_add_file(&c->now.manifest.files, &file);
+    return rc;
 }
 
 /* First, so that a missing right shows before hours of copying. */

@@ -77,8 +77,8 @@ RW_MUST int rw_cluster_copy_begin(struct rw_cluster_copy *c);
 /* Fills `now`, and stores its files. */
 RW_MUST int rw_cluster_copy_all(struct rw_cluster_copy *c);
 /* Adds a sentence to the generation, once. */
-RW_MUST int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
-                                   const char *format, ...) __attribute__((format(printf, 3, 4)));
+void rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
+                            const char *format, ...) __attribute__((format(printf, 3, 4)));
 RW_MUST int rw_cluster_copy_cannot_write(const struct rw_cluster_copy *c, int code);
 RW_MUST int rw_cluster_copy_file_failed(const struct rw_cluster_copy *c, const char *what,
                                         int code);
@@ -115,9 +115,9 @@ RW_MUST int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetc
 /* Makes admin->err the partition's fault, unless it has to end the run. */
 RW_MUST int rw_taken_log_fail(struct rw_cluster_copy *c, struct rw_taken_log *taken, int code);
 /* Adds it to `now`, or after a fault its older copy. */
-RW_MUST int rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken);
+void rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken);
 /* Adds a log of `before` to `now`. */
-RW_MUST int rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *old);
+void rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *old);
 /* Stores the batches as that log, adds it to `now`, and releases it. */
 RW_MUST int rw_taken_log_store(struct rw_cluster_copy *c, struct rw_taken_log *taken,
                                struct rw_slice batches);

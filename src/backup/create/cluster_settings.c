@@ -4,21 +4,22 @@
 #include "admin/restoring.h"
 #include "backup/ask.h"
 #include "backup/kafka.h"
+#include "base/out_of_memory.h"
 
 typedef struct rw_describe_configs_response_resource settings;
 typedef struct rw_describe_configs_response_config setting;
 
-static int add_record(struct rw_cluster_copy *c, struct rw_meta_records *list,
-                      const struct rw_meta_resource *of, const setting *k)
+static void add_record(struct rw_cluster_copy *c, struct rw_meta_records *list,
+                       const struct rw_meta_resource *of, const setting *k)
 {
-    if (k->value.n < 0)
-        return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the secret setting %.*s", k->name.n,
-                                      k->name.p);
+    if (k->value.n < 0) {
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the secret setting %.*s", k->name.n,
+                               k->name.p);
+        return;
+    }
     const struct rw_str name = {rw_arena_cstr(list->arena, k->name), k->name.n};
     const struct rw_str value = {rw_arena_cstr(list->arena, k->value), k->value.n};
-    return !name.p || !value.p || rw_meta_add_config(list, of, name, value)
-               ? rw_client_no_memory(c->admin->err)
-               : RW_OK;
+    rw_assert_allocated(rw_meta_add_config(list, of, name, value));
 }
 
 /* All topics inherit the same, so each key is noted once. */
@@ -57,11 +58,11 @@ static int add_described(struct rw_cluster_copy *c, struct rw_meta_records *list
         const setting *k = &all->configs[i];
         const enum rw_kafka_setting_fate fate = fate_of(c, of.type, k);
         if (fate == RW_KAFKA_SETTING_TAKEN && k->config_source == source)
-            rc = add_record(c, list, &of, k);
+            add_record(c, list, &of, k);
         else if (fate == RW_KAFKA_SETTING_TAKEN && topic)
             rc = note_inherited(c, k);
         else if (fate == RW_KAFKA_SETTING_REFUSED && k->config_source == source)
-            rc = rw_cluster_copy_remark(
+            rw_cluster_copy_remark(
                 c, RW_FACT_LEFT_OUT, "the setting %.*s of %s%.*s, which Rollway would reject",
                 k->name.n, k->name.p, of.name.n > 0 ? "" : "all brokers", of.name.n, of.name.p);
     }
@@ -97,8 +98,6 @@ int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c,
     const settings *all = NULL;
     struct rw_resource *of = rw_admin_rows(&arena, n, sizeof(*of));
     struct rw_settings_batch batch = {RW_ANY_NODE, of, .n = n};
-    if (!of)
-        return rw_client_no_memory(c->admin->err);
     for (int32_t i = 0; i < n; i++)
         of[i] = RW_OF_TOPIC(topics[i]->topic->name);
     int rc = rw_source_describe_settings(c->admin, batch, &arena, &all);
@@ -118,18 +117,18 @@ static int name_settings_of_broker(struct rw_cluster_copy *c, int32_t id, struct
 {
     const settings *all = NULL;
     const char *name = rw_arena_printf(arena, "%d", id);
-    if (!name)
-        return rw_client_no_memory(c->admin->err);
     int rc = rw_backup_describe_settings(
         c->admin, id, (struct rw_resource){RW_RESOURCE_BROKER, .name = rw_str(name)}, arena, &all);
     /* A broker that has just gone down must not keep the backup from being made. */
-    if (rc && rc != RW_E_CANCELED)
-        return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "any settings of broker %d alone", id);
+    if (rc && rc != RW_E_CANCELED) {
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "any settings of broker %d alone", id);
+        return RW_OK;
+    }
     c->is_kafka |= !rc && rw_settings_are_kafkas(all);
     for (int32_t i = 0; !rc && all && i < all->n_configs; i++)
         if (all->configs[i].config_source == RW_SOURCE_DYNAMIC_BROKER)
-            rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the setting %.*s of broker %d alone",
-                                        all->configs[i].name.n, all->configs[i].name.p, id);
+            rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the setting %.*s of broker %d alone",
+                                   all->configs[i].name.n, all->configs[i].name.p, id);
     return rc;
 }
 
@@ -152,6 +151,6 @@ int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_rec
     rc = rc ? rc : rw_source_describe_settings(c->admin, all_brokers, list->arena, &all);
     rc = rc ? rc : add_settings(c, list, all, RW_SOURCE_DYNAMIC_DEFAULT_BROKER);
     if (!rc && c->is_kafka && rw_cluster_topic(c->admin->cluster, "__share_group_state"))
-        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the offsets of Kafka's share groups");
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the offsets of Kafka's share groups");
     return rc ? rc : add_settings_of_groups(c, list);
 }

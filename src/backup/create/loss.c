@@ -193,8 +193,6 @@ static int compare_logs(struct rw_cluster_copy *c, const struct rw_backup_log *l
                         struct finding *worst)
 {
     struct rw_partition_reader *readers = rw_alloc_array((size_t)n, sizeof(*readers));
-    if (!readers)
-        return rw_client_no_memory(c->admin->err);
     for (int i = 0; i < n; i++) {
         int32_t partition = 0;
         const struct rw_topic *t = namesake_of(c, &logs[i], &partition);
@@ -244,8 +242,9 @@ static int check_new_life(struct rw_cluster_copy *c)
                                "no backup was made: the cluster was recreated, and lacks what "
                                "generation %s has, such as %s",
                                c->before.name.id, worst.name);
-    return rw_cluster_copy_remark(
-        c, RW_FACT_LOST, "what the cluster lacked when it was recreated, such as %s", worst.name);
+    rw_cluster_copy_remark(c, RW_FACT_LOST,
+                           "what the cluster lacked when it was recreated, such as %s", worst.name);
+    return RW_OK;
 }
 
 int rw_cluster_copy_check_life(struct rw_cluster_copy *c)

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "log/scan.h"
 #include "wire/messages.h"
 
@@ -46,10 +47,7 @@ static void *find_or_add(struct rw_map *map, struct rw_str name, size_t size)
     if (item)
         return item;
     item = rw_zalloc(size + (size_t)name.n);
-    if (!item || rw_map_put(map, rw_hash_str(name), item)) {
-        rw_free(item);
-        return NULL;
-    }
+    rw_assert_allocated(rw_map_put(map, rw_hash_str(name), item));
     item->name = (struct rw_str){memcpy((char *)item + size, name.p, (size_t)name.n), name.n};
     return item;
 }
@@ -85,13 +83,10 @@ bool rw_moment_has_own_times(const char *name)
     return is_of_topic(name, "__consumer_offsets") || is_of_topic(name, "__share_group_state");
 }
 
-int rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end)
+void rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end)
 {
     struct log_end *noted = find_or_add(&m->logs, rw_str(name), sizeof(*noted));
-    if (!noted)
-        return RW_E_NOMEM;
     noted->offset = end;
-    return RW_OK;
 }
 
 int64_t rw_moment_end_of(const struct rw_moment *m, const char *name)
@@ -127,14 +122,12 @@ static int apply_record(struct rw_moment *m, const struct rw_record *r, struct r
     }
     const struct rw_str key = {(const char *)r->key.p, (int32_t)r->key.n};
     struct transaction *t = find_or_add(&m->transactions, key, sizeof(*t));
-    if (!t)
-        return RW_E_NOMEM;
     rw_buf_deinit(&t->logs);
     *t = (struct transaction){t->named, v.producer_id, v.transaction_start_timestamp_ms,
                               r->timestamp, .status = v.transaction_status};
     if (t->status >= ONGOING && t->status <= PREPARE_ABORT)
         list_logs(t, &v);
-    return t->logs.failed ? RW_E_NOMEM : RW_OK;
+    return RW_OK;
 }
 
 int rw_moment_apply(struct rw_moment *m, const char *name, const struct rw_batch *b,
@@ -151,8 +144,9 @@ int rw_moment_apply(struct rw_moment *m, const char *name, const struct rw_batch
         rc = apply_record(m, &r, &arena);
     rw_records_deinit(&records);
     rw_arena_deinit(&arena);
-    if (rc || (rc = rw_moment_note_end(m, name, rw_batch_last_offset(b) + 1)) != RW_OK)
+    if (rc)
         return rw_client_fail(err, rc, "%s: %s", name, rw_code_text(rc));
+    rw_moment_note_end(m, name, rw_batch_last_offset(b) + 1);
     if (b->max_timestamp > m->latest_ms)
         m->latest_ms = b->max_timestamp;
     return RW_OK;
@@ -169,14 +163,13 @@ static bool is_ambiguous(const struct rw_moment *m)
     return false;
 }
 
-static int list_open(struct rw_moment *m, struct rw_client_err *err)
+static void list_open(struct rw_moment *m)
 {
     struct transaction *t;
     for (size_t at = 0; (t = rw_map_next(&m->transactions, &at));)
-        if (t->logs.n && rw_map_put(&m->open, rw_hash_int(0, t->producer_id), t))
-            return rw_client_no_memory(err);
+        if (t->logs.n)
+            rw_assert_allocated(rw_map_put(&m->open, rw_hash_int(0, t->producer_id), t));
     m->is_fixed = true;
-    return RW_OK;
 }
 
 int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw_pause_fn *pause,
@@ -193,8 +186,10 @@ int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw
         pause(PASS_NS); /* now the broker's clock has passed it */
         if (rc || (rc = read_all(arg)) != RW_OK)
             return rc;
-        if (!is_ambiguous(m) || m->ms == before) /* a marker that is stuck stays so */
-            return list_open(m, err);
+        if (!is_ambiguous(m) || m->ms == before) { /* a marker that is stuck stays so */
+            list_open(m);
+            return RW_OK;
+        }
         before = m->ms;
     }
     return rw_client_fail(err, RW_E_AGAIN,
@@ -251,26 +246,26 @@ bool rw_cut_awaits_marker(const struct rw_cut *c, int64_t before_ms)
     return false;
 }
 
-int rw_cut_see(struct rw_cut *c, const struct rw_batch *b)
+bool rw_cut_see(struct rw_cut *c, const struct rw_batch *b)
 {
     const bool is_new = b->base_offset >= c->floor, is_marker = rw_batch_is_control(b);
     if (c->ends_at_floor)
         return is_new;
     if (is_new && (is_marker || c->has_own_times) && b->max_timestamp >= c->moment->ms)
-        return 1;
+        return true;
     if (!(b->attributes & RW_ATTR_TRANSACTIONAL))
-        return 0;
+        return false;
     struct transaction *t = of_producer(&c->moment->open, b->producer_id);
     const bool is_open = includes(t, c) && !of_producer(&c->ended, b->producer_id);
     if (!is_marker) {
         if (is_new && !is_open && c->stranger < 0)
             c->stranger = b->base_offset;
-        return 0;
+        return false;
     }
     c->stranger = -1; /* all before an early marker is early */
-    return is_open && t->status != ONGOING && b->max_timestamp >= t->updated_ms
-               ? rw_map_put(&c->ended, rw_hash_int(0, t->producer_id), t)
-               : 0;
+    if (is_open && t->status != ONGOING && b->max_timestamp >= t->updated_ms)
+        rw_assert_allocated(rw_map_put(&c->ended, rw_hash_int(0, t->producer_id), t));
+    return false;
 }
 
 static int see_range(struct rw_cut *c, const struct rw_log_range *range, int64_t *at)

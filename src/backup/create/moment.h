@@ -31,7 +31,7 @@ bool rw_moment_is_coordinators(const char *name);
 /* Whether all its batches have the broker's timestamps. */
 bool rw_moment_has_own_times(const char *name);
 /* For all logs but the coordinators'. */
-RW_MUST int rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end);
+void rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end);
 /* The noted end, or the next offset to apply of a coordinator's log. 0: there is none yet. */
 int64_t rw_moment_end_of(const struct rw_moment *m, const char *name);
 /* Applies the next batch of a coordinator's log. 1: it follows the moment, so stop reading. */
@@ -61,7 +61,7 @@ struct rw_cut {
 
 void rw_cut_init(struct rw_cut *c, const struct rw_moment *m, const char *name);
 void rw_cut_deinit(struct rw_cut *c);
-/* 1: it is too late, and so is all from `stranger` on. 0, RW_E_NOMEM. */
-int rw_cut_see(struct rw_cut *c, const struct rw_batch *b);
+/* True: it is too late, and so is all from `stranger` on. */
+bool rw_cut_see(struct rw_cut *c, const struct rw_batch *b);
 /* Whether a transaction of this log was decided before that time, and is not complete. */
 bool rw_cut_awaits_marker(const struct rw_cut *c, int64_t before_ms);

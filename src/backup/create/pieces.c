@@ -122,9 +122,9 @@ static int share_pieces(struct taking *k, bool has_grown)
         return RW_OK;
     const struct rw_backup_files pieces = {old->files.at + k->next_cut,
                                            .n = old->files.n - k->next_cut};
-    int rc = count_intact(k, &pieces, has_grown, &intact);
+    const int rc = count_intact(k, &pieces, has_grown, &intact);
     for (size_t i = 0; !rc && i < intact; i++) {
-        rc = rw_backup_add_file(&k->log->files, &pieces.at[i]);
+        rw_backup_add_file(&k->log->files, &pieces.at[i]);
         k->log->end = cut_at(k, ++k->next_cut);
         k->log->epoch = old->epoch;
     }
@@ -206,7 +206,7 @@ static int fetch_stretch(struct taking *k, struct rw_partition_reader *r)
         if (k->copy->copiers->is_stopping)
             return RW_E_CANCELED;
         k->has_gap |= b->base_offset > at || b->records_count < r->at - b->base_offset;
-        if (r->at > judged && (rc = rw_cut_see(&k->cut, b)) != 0)
+        if (r->at > judged && rw_cut_see(&k->cut, b))
             break;
         judged = rw_max(judged, r->at);
         if (k->cut.stranger >= 0)
@@ -218,7 +218,7 @@ static int fetch_stretch(struct taking *k, struct rw_partition_reader *r)
     }
     k->has_gap |= rc == 0 && at < r->end;
     k->is_cut = rc == 1 || k->cut.stranger >= 0;
-    return rc == RW_E_NOMEM ? rw_client_no_memory(k->err) : rc < 0 ? rc : RW_OK;
+    return rc < 0 ? rc : RW_OK;
 }
 
 static int fetch_rest(struct taking *k, struct rw_partition_reader *r)
@@ -311,9 +311,10 @@ int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f)
     if (f->failure)
         return tell_failure(c, f);
     c->reports_loss |= f->reports_loss;
-    if ((f->loss[0] && rw_cluster_copy_remark(c, RW_FACT_LOST, "%s", f->loss)) ||
-        (f->fault[0] && !(f->taken->fault = rw_arena_cstr(c->arena, rw_str(f->fault)))))
-        return rw_client_no_memory(c->admin->err);
+    if (f->loss[0])
+        rw_cluster_copy_remark(c, RW_FACT_LOST, "%s", f->loss);
+    if (f->fault[0])
+        f->taken->fault = rw_arena_cstr(c->arena, rw_str(f->fault));
     if (!f->task.code)
         return RW_OK;
     *c->admin->err = *f->task.copier->admin.err;
@@ -328,59 +329,60 @@ int rw_taken_log_fail(struct rw_cluster_copy *c, struct rw_taken_log *taken, int
         return rw_client_fail(err, code, "no backup was made: %s: %s", taken->log.name, why.text);
     c->has_waited |= rw_code_is_connection(code);
     taken->fault = rw_arena_printf(c->arena, "cannot be copied (%.200s)", why.text);
-    return taken->fault ? RW_OK : rw_client_no_memory(err);
+    return RW_OK;
 }
 
 /* ---- 4. entering it into the generation ---- */
 
-int rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *old)
+void rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *old)
 {
     c->has_cold |= rw_pieces_begin(old) > old->start;
-    return rw_backup_keep(&c->now.manifest, &c->before.manifest, old->name)
-               ? rw_client_no_memory(c->admin->err)
-               : RW_OK;
+    rw_backup_keep(&c->now.manifest, &c->before.manifest, old->name);
 }
 
-static int enter_old(struct rw_cluster_copy *c, struct rw_taken_log *taken)
+static void enter_old(struct rw_cluster_copy *c, struct rw_taken_log *taken)
 {
     const struct rw_backup_log *old = find_old(c, c->files, &taken->log);
     const char *name = taken->log.name;
     c->n_faults++;
-    if (!old || !c->before.manifest.is_generation)
-        return rw_cluster_copy_remark(c, old ? RW_FACT_LOST : RW_FACT_LEFT_OUT,
-                                      "%s" RW_LEFT_OUT_WHICH "%s", name, taken->fault);
+    if (!old || !c->before.manifest.is_generation) {
+        rw_cluster_copy_remark(c, old ? RW_FACT_LOST : RW_FACT_LEFT_OUT,
+                               "%s" RW_LEFT_OUT_WHICH "%s", name, taken->fault);
+        return;
+    }
     taken->log.epoch = old->epoch;
-    const int rc = rw_cluster_copy_keep(c, old);
-    return rc ? rc
-              : rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                                       RW_LEFT_OUT_PRESENT "%s" RW_LEFT_OUT_WHICH
-                                                           "%s; its last copy up to offset %" PRId64
-                                                           " is kept",
-                                       name, taken->fault, old->end);
+    rw_cluster_copy_keep(c, old);
+    rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
+                           RW_LEFT_OUT_PRESENT "%s" RW_LEFT_OUT_WHICH
+                                               "%s; its last copy up to offset %" PRId64 " is kept",
+                           name, taken->fault, old->end);
 }
 
-static int enter_new(struct rw_cluster_copy *c, struct rw_taken_log *taken)
+static void enter_new(struct rw_cluster_copy *c, struct rw_taken_log *taken)
 {
     struct rw_backup_log *log = &taken->log;
     const int64_t begin = rw_pieces_begin(log);
     log->recovery = log->end;
     log->high_watermark = -1;
     c->caller.tell_log(c->caller.arg, log, taken->copied);
-    const int rc = rw_backup_add_log(&c->now.manifest, log);
+    rw_backup_add_log(&c->now.manifest, log);
     log->files = (struct rw_backup_files){0};
-    if (rc || begin <= log->start)
-        return rc ? rw_client_no_memory(c->admin->err) : RW_OK;
+    if (begin <= log->start)
+        return;
     c->has_cold = true;
-    return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                                  "%s: offsets below %" PRId64 " are only in tiered storage",
-                                  log->name, begin);
+    rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
+                           "%s: offsets below %" PRId64 " are only in tiered storage", log->name,
+                           begin);
 }
 
-int rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken)
+void rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken)
 {
     if (!taken->fault && taken->needs_later_moment)
         taken->fault = "is compacted faster than it is read (raise min.compaction.lag.ms)";
-    return taken->fault ? enter_old(c, taken) : taken->log.end > 0 ? enter_new(c, taken) : RW_OK;
+    if (taken->fault)
+        enter_old(c, taken);
+    else if (taken->log.end > 0)
+        enter_new(c, taken);
 }
 
 int rw_taken_log_store(struct rw_cluster_copy *c, struct rw_taken_log *taken,
@@ -396,7 +398,10 @@ int rw_taken_log_store(struct rw_cluster_copy *c, struct rw_taken_log *taken,
     if (!rc)
         rc = f.failure = rw_piece_writer_flush(&k.writer);
     end_taking(&k);
-    rc = rc ? rw_cluster_copy_cannot_write(c, rc) : enter_new(c, taken);
+    if (rc)
+        rc = rw_cluster_copy_cannot_write(c, rc);
+    else
+        enter_new(c, taken);
     rw_backup_log_deinit(&taken->log);
     return f.failure ? tell_failure(c, &f) : rc;
 }

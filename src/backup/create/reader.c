@@ -144,8 +144,8 @@ static bool keep_event(const struct rw_fetch_event *e, size_t *held)
         return true;
     rw_buf_add(&r->ahead, e->batch.bytes.p, e->batch.bytes.n);
     *held += e->batch.bytes.n;
-    r->ahead_end = r->ahead.failed ? -1 : rw_batch_last_offset(&e->batch.header) + 1;
-    if (!r->ahead.failed && r->ahead.n < AHEAD_PARTITION_BYTES)
+    r->ahead_end = rw_batch_last_offset(&e->batch.header) + 1;
+    if (r->ahead.n < AHEAD_PARTITION_BYTES)
         return false;
     rw_fetcher_pause(e->partition);
     return true;

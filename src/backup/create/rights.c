@@ -12,20 +12,17 @@ int rw_cluster_copy_describe(struct rw_cluster_copy *c, struct rw_source *s)
     s->admin = c->admin;
     s->required = s->copied;
     s->is_kafka = c->is_kafka;
-    int rc = rw_source_describe(s);
+    const int rc = rw_source_describe(s);
     const char *warning;
     for (int at = 0; !rc && (warning = rw_source_next_warning(s, &at));)
-        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "%s", warning);
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "%s", warning);
     return rc;
 }
 
-/* Here and below, false: no memory. */
-static bool add_acl(struct rw_meta_records *list, const struct rw_acl *acl)
+static void add_acl(struct rw_meta_records *list, const struct rw_acl *acl)
 {
     uint8_t id[16] = {0};
     struct rw_access_control_entry_record *r = rw_meta_add(list, RW_ACCESS_CONTROL_ENTRY_RECORD);
-    if (!r)
-        return false;
     rw_store_be32(id + 12, (uint32_t)list->n); /* it only has to be unique */
     *r = (struct rw_access_control_entry_record){.id = rw_uuid_v4(id),
                                                  .resource_type = acl->resource,
@@ -35,22 +32,18 @@ static bool add_acl(struct rw_meta_records *list, const struct rw_acl *acl)
                                                  .host = acl->host,
                                                  .operation = acl->operation,
                                                  .permission_type = acl->permission};
-    return true;
 }
 
-static bool add_quota(struct rw_meta_records *list, const struct rw_saved_quota *q)
+static void add_quota(struct rw_meta_records *list, const struct rw_saved_quota *q)
 {
     struct rw_client_quota_record_entity *entity =
         rw_admin_rows(list->arena, q->n_whose, sizeof(*entity));
     struct rw_client_quota_record *r = rw_meta_add(list, RW_CLIENT_QUOTA_RECORD);
-    if (!entity || !r)
-        return false;
     for (int32_t i = 0; i < q->n_whose; i++)
         entity[i] = (struct rw_client_quota_record_entity){.entity_type = q->whose[i].name,
                                                            .entity_name = q->whose[i].value};
     *r = (struct rw_client_quota_record){
         .entity = entity, .n_entity = q->n_whose, .key = q->key, .value = q->value};
-    return true;
 }
 
 int rw_cluster_copy_check_reserved(struct rw_cluster_copy *c, struct rw_arena *arena)
@@ -69,12 +62,13 @@ int rw_cluster_copy_rights(struct rw_cluster_copy *c, struct rw_meta_records *li
                           .copied = RW_STATE(OFFSETS_TOPIC) | RW_STATE(ACLS) | RW_STATE(QUOTAS) |
                                     RW_STATE(HIDDEN_TOPICS)};
     const int rc = rw_cluster_copy_describe(c, &s);
-    bool fine = !rc;
-    for (size_t i = 0; fine && i < s.access.n_acls; i++)
-        fine = add_acl(list, &s.access.acls[i]);
-    for (size_t i = 0; fine && i < s.access.n_quotas; i++)
-        fine = add_quota(list, &s.access.quotas[i]);
-    return rc || fine ? rc : rw_client_no_memory(c->admin->err);
+    if (rc)
+        return rc;
+    for (size_t i = 0; i < s.access.n_acls; i++)
+        add_acl(list, &s.access.acls[i]);
+    for (size_t i = 0; i < s.access.n_quotas; i++)
+        add_quota(list, &s.access.quotas[i]);
+    return RW_OK;
 }
 
 /* ---- users ---- */
@@ -108,16 +102,20 @@ int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written)
     rw_arena_deinit(&arena);
     if (rc || n <= 0)
         return rc;
-    if (c->passphrase.n == 0)
-        return rw_cluster_copy_remark(
-            c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because no --passphrase-file was given",
-            n);
+    if (c->passphrase.n == 0) {
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
+                               RW_LEFT_OUT_USERS " (%d), because no --passphrase-file was given",
+                               n);
+        return RW_OK;
+    }
     rc = rw_backup_fetch_users(c->admin, &lines);
-    if (rc == RW_E_UNSUPPORTED)
-        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because %s", n,
-                                    c->admin->err->text);
-    else if (!rc)
+    if (rc == RW_E_UNSUPPORTED) {
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because %s", n,
+                               c->admin->err->text);
+        rc = RW_OK;
+    } else if (!rc) {
         *ret_is_written = (rc = write_sealed(c, &lines)) == RW_OK;
+    }
     rw_buf_deinit(&lines);
     return rc;
 }

@@ -22,6 +22,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "meta/alerts.h"
 #include "meta/image.h"
 #include "wire/error.h"
@@ -73,17 +74,15 @@ static void forget_logs(struct topic *t)
     *t = (struct topic){t->there, .told_id = t->there->id};
 }
 
-static int follow_partitions(const struct rw_cluster_copy *c, struct topic *t)
+static void follow_partitions(const struct rw_cluster_copy *c, struct topic *t)
 {
     if (!rw_uuid_eq(t->told_id, t->there->id))
         forget_logs(t);
     t->id = rw_cluster_copy_id_of(c, t->there);
     if (t->n_logs >= t->there->n_partitions)
-        return RW_OK;
+        return;
     struct rw_taken_log *logs =
         rw_realloc_array(t->logs, (size_t)t->there->n_partitions, sizeof(*logs));
-    if (!logs)
-        return RW_E_NOMEM;
     for (t->logs = logs; t->n_logs < t->there->n_partitions; t->n_logs++) {
         struct rw_taken_log *l = &logs[t->n_logs];
         *l = (struct rw_taken_log){.log.topic_id = t->id};
@@ -91,26 +90,21 @@ static int follow_partitions(const struct rw_cluster_copy *c, struct topic *t)
                              t->n_logs) >= sizeof(l->log.name))
             l->fault = "has too long a name";
     }
-    return RW_OK;
 }
 
 /* name: of one topic, or NULL for all. */
 static int learn_topics(struct topics *all, const char *name)
 {
     const struct rw_admin *admin = all->copy->admin;
-    int rc = rw_cluster_refresh(admin->cluster, &name, name ? 1 : -1, false, admin->err);
+    const int rc = rw_cluster_refresh(admin->cluster, &name, name ? 1 : -1, false, admin->err);
     while (!rc && all->n < (size_t)admin->cluster->n_topics) {
-        struct topic *at = rw_array_grow(all->at, all->n, &all->cap, sizeof(*at));
-        if (!at)
-            return rw_client_no_memory(admin->err);
-        all->at = at;
-        at[all->n] = (struct topic){.there = admin->cluster->topics[all->n]};
+        all->at = rw_array_grow(all->at, all->n, &all->cap, sizeof(*all->at));
+        all->at[all->n] = (struct topic){.there = admin->cluster->topics[all->n]};
         all->n++;
     }
     for (size_t i = 0; !rc && i < all->n; i++)
-        if ((!name || strcmp(name, all->at[i].there->name) == 0) &&
-            follow_partitions(all->copy, &all->at[i]))
-            rc = rw_client_no_memory(admin->err);
+        if (!name || strcmp(name, all->at[i].there->name) == 0)
+            follow_partitions(all->copy, &all->at[i]);
     return rc;
 }
 
@@ -192,8 +186,8 @@ static int note_end(struct rw_cluster_copy *c, struct topic *t, struct rw_partit
     if (rc)
         return rc;
     t->is_short |= old && r->end < old->end && !rw_uuid_eq(old->topic_id, t->id);
-    return rw_moment_note_end(&c->moment, name, r->end) ? rw_client_no_memory(c->admin->err)
-                                                        : RW_OK;
+    rw_moment_note_end(&c->moment, name, r->end);
+    return RW_OK;
 }
 
 static int note_window_ends(struct topics *all)
@@ -276,48 +270,49 @@ static bool needs_later_moment(const struct topics *all)
 
 /* ---- entering them into the generation ---- */
 
-static bool add_topic(struct rw_meta_records *list, const char *name, struct rw_uuid id)
+static void add_topic(struct rw_meta_records *list, const char *name, struct rw_uuid id)
 {
     struct rw_topic_record *topic = rw_meta_add(list, RW_TOPIC_RECORD);
-    if (topic)
-        *topic = (struct rw_topic_record){.name = rw_str(name), .topic_id = id};
-    return topic;
+    *topic = (struct rw_topic_record){.name = rw_str(name), .topic_id = id};
 }
 
-static bool add_setting(struct rw_meta_records *list, const char *topic, struct rw_uuid id,
+static void add_setting(struct rw_meta_records *list, const char *topic, struct rw_uuid id,
                         struct rw_pair setting)
 {
     const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(topic), id};
     setting.name.p = rw_arena_cstr(list->arena, setting.name);
     setting.value.p = rw_arena_cstr(list->arena, setting.value);
-    return setting.name.p && setting.value.p &&
-           !rw_meta_add_config(list, &of, setting.name, setting.value);
+    rw_assert_allocated(rw_meta_add_config(list, &of, setting.name, setting.value));
 }
 
-static bool add_records(struct rw_meta_records *list, const struct rw_meta_records *more)
+static void add_records(struct rw_meta_records *list, const struct rw_meta_records *more)
 {
     for (size_t i = 0; i < more->n; i++) {
-        if (!rw_meta_add(list, more->items[i].type))
-            return false;
+        (void)rw_meta_add(list, more->items[i].type);
         list->items[list->n - 1] = more->items[i];
     }
-    return true;
 }
 
-static bool add_partition(struct rw_meta_records *list, struct rw_uuid id, int32_t index,
+static void add_partition(struct rw_meta_records *list, struct rw_uuid id, int32_t index,
                           int64_t epoch)
 {
     static int32_t only_replica = RW_BACKUP_NODE_ID;
     struct rw_partition_record *p = rw_meta_add(list, RW_PARTITION_RECORD);
-    if (!p)
-        return false;
     p->topic_id = id;
     p->partition_id = index;
     p->replicas = p->isr = &only_replica;
     p->n_replicas = p->n_isr = 1;
     p->partition_epoch = 0;
     p->leader_epoch = (int32_t)epoch;
-    return true;
+}
+
+static int note_topic(struct rw_cluster_copy *c, const char *name, const char *id_and_replicas)
+{
+    const int rc =
+        rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, "%s %s", name, id_and_replicas);
+    return rc ? rw_client_fail(c->admin->err, rc, "the topic %s cannot be stored: %s", name,
+                               rw_code_text(rc))
+              : RW_OK;
 }
 
 static int enter_present(struct rw_cluster_copy *c, struct topic *t, struct rw_meta_records *list)
@@ -325,36 +320,34 @@ static int enter_present(struct rw_cluster_copy *c, struct topic *t, struct rw_m
     const struct rw_topic *there = t->there;
     char id[RW_UUID_TEXT_SIZE];
     int64_t replicas = INT16_MAX;
-    bool is_added = add_topic(list, there->name, t->id) && add_records(list, &t->settings.own);
-    for (int32_t i = 0; is_added && i < t->n_logs; i++) {
+    add_topic(list, there->name, t->id);
+    add_records(list, &t->settings.own);
+    for (int32_t i = 0; i < t->n_logs; i++) {
         const int32_t epoch = i < there->n_partitions ? there->partitions[i].leader_epoch : 0;
-        is_added = !rw_taken_log_enter(c, &t->logs[i]) &&
-                   add_partition(list, t->id, i, rw_max(epoch, t->logs[i].log.epoch) + 1);
+        rw_taken_log_enter(c, &t->logs[i]);
+        add_partition(list, t->id, i, rw_max(epoch, t->logs[i].log.epoch) + 1);
     }
     /* A partition that is being moved has more for a while. */
     for (int32_t i = 0; i < there->n_partitions; i++)
         replicas = rw_min(replicas, there->partitions[i].n_replicas);
     rw_uuid_format(t->id, id);
-    if (!is_added || rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, "%s %s %" PRId64,
-                                        there->name, id, replicas))
-        return rw_client_no_memory(c->admin->err);
-    return RW_OK;
+    return note_topic(c, there->name, rw_arena_printf(list->arena, "%s %" PRId64, id, replicas));
 }
 
-static bool add_earlier(struct rw_cluster_copy *c, const char *name,
+static void add_earlier(struct rw_cluster_copy *c, const char *name,
                         const struct rw_meta_topic *was, struct rw_meta_records *list)
 {
-    bool is_added = add_topic(list, name, was->id);
-    for (size_t i = 0; is_added && i < was->n_configs; i++)
-        is_added = add_setting(list, name, was->id, was->configs[i]);
-    for (int32_t i = 0; is_added && i < was->n_partitions; i++) {
+    add_topic(list, name, was->id);
+    for (size_t i = 0; i < was->n_configs; i++)
+        add_setting(list, name, was->id, was->configs[i]);
+    for (int32_t i = 0; i < was->n_partitions; i++) {
         char log[300];
         (void)snprintf(log, sizeof(log), "%s-%" PRId32, name, i);
         const struct rw_backup_log *old = rw_backup_find(&c->before.manifest, log);
-        is_added = add_partition(list, was->id, i, was->partitions[i].leader_epoch) &&
-                   (!old || !rw_cluster_copy_keep(c, old));
+        add_partition(list, was->id, i, was->partitions[i].leader_epoch);
+        if (old)
+            rw_cluster_copy_keep(c, old);
     }
-    return is_added;
 }
 
 static int enter_earlier(struct topics *all, const char *name, struct rw_meta_records *list)
@@ -368,13 +361,12 @@ static int enter_earlier(struct topics *all, const char *name, struct rw_meta_re
     }
     c->has_met_restore = true;
     const struct rw_meta_topic *was = fact ? rw_meta_topic(&all->earlier, rw_str(name)) : NULL;
-    if ((was && (!add_earlier(c, name, was, list) ||
-                 rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, "%s %s", name, fact))) ||
-        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                               RW_LEFT_OUT_PRESENT "%s" RW_LEFT_OUT_RESTORING "%s", name,
-                               was ? "; its earlier copy is kept" : ""))
-        return rw_client_no_memory(c->admin->err);
-    return RW_OK;
+    if (was)
+        add_earlier(c, name, was, list);
+    const int rc = was ? note_topic(c, name, fact) : RW_OK;
+    rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_PRESENT "%s" RW_LEFT_OUT_RESTORING "%s",
+                           name, was ? "; its earlier copy is kept" : "");
+    return rc;
 }
 
 /* Its offsets are not those of the cluster's topic, so its id must differ too. */
@@ -391,15 +383,14 @@ int rw_cluster_copy_enter_schemas(struct rw_cluster_copy *c, struct rw_slice bat
         rw_source_topic_id(c->admin->cluster->cluster_id, text, (struct rw_uuid){0});
     struct rw_taken_log taken = {
         .log = {RW_BACKUP_SCHEMAS_LOG, .topic_id = id, .is_compacted = true}};
-    bool is_added = add_topic(list, RW_SCHEMAS_TOPIC, id) && add_partition(list, id, 0, 1);
-    for (size_t i = 0; is_added && i < RW_COUNT(settings); i++)
-        is_added = add_setting(list, RW_SCHEMAS_TOPIC, id,
-                               (struct rw_pair){rw_str(settings[i][0]), rw_str(settings[i][1])});
+    add_topic(list, RW_SCHEMAS_TOPIC, id);
+    add_partition(list, id, 0, 1);
+    for (size_t i = 0; i < RW_COUNT(settings); i++)
+        add_setting(list, RW_SCHEMAS_TOPIC, id,
+                    (struct rw_pair){rw_str(settings[i][0]), rw_str(settings[i][1])});
     rw_uuid_format(id, text);
-    if (!is_added ||
-        rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, RW_SCHEMAS_TOPIC " %s 1", text))
-        return rw_client_no_memory(c->admin->err);
-    return rw_taken_log_store(c, &taken, batches);
+    const int rc = note_topic(c, RW_SCHEMAS_TOPIC, rw_arena_printf(list->arena, "%s 1", text));
+    return rc ? rc : rw_taken_log_store(c, &taken, batches);
 }
 
 /* A restore by 0.4.0 only closes its topic, as an operator may. */
@@ -430,8 +421,6 @@ static int check_fetched(struct topics *all)
     const struct rw_admin *a = all->copy->admin;
     const char **names = rw_alloc_array(all->n + 1, sizeof(*names));
     int n = 0;
-    if (!names)
-        return rw_client_no_memory(a->err);
     for (size_t i = 0; i < all->n; i++)
         if (all->at[i].needs_check && all->at[i].n_unfinished == 0) {
             all->at[i].needs_check = false;
@@ -471,8 +460,6 @@ static int start_fetch(struct topics *all, int i)
     struct rw_cluster_copy *c = all->copy;
     int rc = RW_OK;
     struct fetch *f = rw_alloc(sizeof(*f));
-    if (!f)
-        return rw_client_no_memory(c->admin->err);
     *f = (struct fetch){
         {{.work = rw_log_fetch_work}, c, log_in_window(all, i), .reader = all->readers[i]},
         all->owners[i]};
@@ -584,8 +571,7 @@ int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *li
     struct topics all = {.copy = c};
     int64_t producer;
     int rc, rounds = 0;
-    if (!(all.readers = rw_alloc_array(RW_READERS_MAX, sizeof(*all.readers))))
-        return rw_client_no_memory(c->admin->err);
+    all.readers = rw_alloc_array(RW_READERS_MAX, sizeof(*all.readers));
     rw_meta_init(&all.earlier);
     do {
         rc = fix_moment(&all);
@@ -593,8 +579,7 @@ int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *li
             rc = fetch_rank(&all, rank, NULL);
     } while (!rc && needs_later_moment(&all) && ++rounds < ROUNDS_MAX);
     for (size_t at = 0; !rc && (producer = rw_moment_next_committing(&c->moment, &at)) >= 0;)
-        if (rw_backup_add_fact(&c->now.manifest, RW_FACT_COMMITTING, "%" PRId64, producer))
-            rc = rw_client_no_memory(c->admin->err);
+        rc = rw_backup_add_fact(&c->now.manifest, RW_FACT_COMMITTING, "%" PRId64, producer);
     for (int rank = 0; !rc && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
         rc = fetch_rank(&all, rank, list);
     rc = rc ? rc : finish_schemas(&all, list);

@@ -40,9 +40,7 @@ static int get(struct visible *v, struct rw_str *ret_body)
     struct rw_registry_reply reply = {0};
     const char *target = rw_buf_cstr(&v->target);
     rw_arena_reset(&v->scratch);
-    const int rc = v->target.failed ? RW_E_NOMEM
-                                    : rw_schemas_call(v->copy->admin, "GET", target, RW_STR_NULL,
-                                                      &v->scratch, &reply);
+    const int rc = rw_schemas_call(v->copy->admin, "GET", target, RW_STR_NULL, &v->scratch, &reply);
     rw_buf_clear(&v->target);
     *ret_body = reply.body;
     return rc;
@@ -95,12 +93,11 @@ static int add_record(struct visible *v, const struct rw_registry_key *key)
                                      .value = rw_slice(v->value.p, v->value.n)};
     rw_builder_reset(&v->builder, v->end++);
     v->builder.leader_epoch = 0;
-    if (v->key.failed || v->value.failed || rw_builder_add(&v->builder, &record, NULL, 0) ||
-        rw_builder_finish(&v->builder, &batch))
+    if (rw_builder_add(&v->builder, &record, NULL, 0) || rw_builder_finish(&v->builder, &batch))
         return RW_E_NOMEM;
     rw_buf_clear(&v->value);
     rw_buf_add(&v->batches, batch.p, batch.n);
-    return v->batches.failed ? RW_E_NOMEM : RW_OK;
+    return RW_OK;
 }
 
 /* A null subject stands for the global ones. */
@@ -220,15 +217,16 @@ static int check_records(struct visible *v)
         (void)snprintf(unchecked, sizeof(unchecked), LEFT_OUT_UNCHECKED, (int)(dash - log->name),
                        log->name);
         v->is_unchecked = from > 0 && rw_generation_leaves_out(&c->before.manifest, unchecked);
-        int rc = from < log->end ? check_log(v, log, from) : RW_OK;
+        const int rc = from < log->end ? check_log(v, log, from) : RW_OK;
         if (!rc && v->is_unchecked)
-            rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "%s", unchecked);
+            rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "%s", unchecked);
         if (rc == RW_E_CANCELED || rc == RW_E_NOMEM)
             return rc;
         if (rc) {
             c->lacks_schemas = true;
-            return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, LEFT_OUT_NEEDED "%s (%s)", log->name,
-                                          rw_code_text(rc));
+            rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, LEFT_OUT_NEEDED "%s (%s)", log->name,
+                                   rw_code_text(rc));
+            return RW_OK;
         }
     }
     return RW_OK;
@@ -241,10 +239,13 @@ static int copy_schemas(struct visible *v, struct rw_meta_records *list)
     if (rc == RW_E_CANCELED || rc == RW_E_NOMEM)
         return rc;
     const bool has_all = !rc && !rw_generation_leaves_out(&c->now.manifest, RW_LEFT_OUT_HIDDEN);
-    if (rc)
-        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_SCHEMAS ": %s",
-                                    c->admin->err->text);
-    else if (!(rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, LEFT_OUT_HIDDEN)) && v->end > 0)
+    if (rc) {
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_SCHEMAS ": %s",
+                               c->admin->err->text);
+        return check_records(v);
+    }
+    rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, LEFT_OUT_HIDDEN);
+    if (v->end > 0)
         rc = rw_cluster_copy_enter_schemas(c, rw_slice(v->batches.p, v->batches.n), list);
     return rc || has_all ? rc : check_records(v);
 }

@@ -68,9 +68,8 @@ static int describe_source(struct rw_mirror *m, struct rw_source *s)
     int rc = rw_cluster_refresh(source, NULL, 0, false, m->source.err);
     /* One that closes connections may only want a login. */
     m->is_source_gone = rw_code_is_connection(rc) && rc != RW_E_CLOSED;
-    if (!(r->saved.brokers = rw_round_list_brokers(m)) ||
-        !(r->saved.moment = rw_arena_printf(&r->arena, RW_MIRROR_MOMENT "%s", source->cluster_id)))
-        return rw_restore_no_memory(r);
+    r->saved.brokers = rw_round_list_brokers(m);
+    r->saved.moment = rw_arena_printf(&r->arena, RW_MIRROR_MOMENT "%s", source->cluster_id);
     const bool is_unreached = rc != RW_OK;
     choose_kinds(m, s);
     rc = rc ? rc : rw_source_describe(s);
@@ -112,6 +111,7 @@ int rw_round_load(struct rw_mirror *m, const struct rw_seen_topics *cached)
     else if ((rc = asked) != RW_OK)
         *m->source.err = why;
     rc = rc ? rc : rw_seen_offsets_ask(&m->target, &r->arena, &m->round->here);
-    rc = rc ? rc : rw_source_save(&source, is_taken, &r->saved);
+    if (!rc)
+        rw_source_save(&source, is_taken, &r->saved);
     return rc;
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include "base/mem.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "base/units.h"
 #include "batch/dead_letter.h"
 #include "client/admin/configure.h"
@@ -49,7 +50,6 @@ void rw_followed_drop(struct rw_mirror *m, struct rw_followed *f)
     rw_free(f);
 }
 
-/* NULL: no memory. */
 static struct rw_followed *find_or_add(struct rw_mirror *m, const struct rw_planned_topic *t)
 {
     struct rw_followed *f = rw_followed_find(m, t->was->name);
@@ -60,34 +60,26 @@ static struct rw_followed *find_or_add(struct rw_mirror *m, const struct rw_plan
     if (f)
         rw_followed_drop(m, f);
     f = rw_zalloc(sizeof(*f));
-    if (!f || rw_map_put(&m->followed, rw_hash_str(rw_str(t->was->name)), f)) {
-        rw_free(f);
-        return NULL;
-    }
+    rw_assert_allocated(rw_map_put(&m->followed, rw_hash_str(rw_str(t->was->name)), f));
     f->topic = t->was->name; /* the client keeps it */
     rw_list_push(&m->all_followed, &f->link);
     return f;
 }
 
-/* Under the lock. False: no memory. */
-static bool add_copy(struct rw_mirror *m, struct rw_followed *f, const struct rw_planned_topic *t)
+/* Under the lock. */
+static void add_copy(struct rw_mirror *m, struct rw_followed *f, const struct rw_planned_topic *t)
 {
-    struct rw_copy **all =
-        rw_array_grow(f->copies, (size_t)f->n, &f->cap, sizeof(struct rw_copy *));
-    f->copies = all ? all : f->copies;
-    struct rw_copy *c = all ? rw_alloc(sizeof(*c)) : NULL;
-    if (!c)
-        return false;
+    f->copies = rw_array_grow(f->copies, (size_t)f->n, &f->cap, sizeof(struct rw_copy *));
+    struct rw_copy *c = rw_alloc(sizeof(*c));
     *c = (struct rw_copy){.index = f->n,
                           .source_id = t->was->id,
                           .target_id = t->is->id,
                           .since_ms = rw_mirror_now_ms(m),
                           .progress.end = -1};
     (void)snprintf(c->topic, sizeof(c->topic), "%s", f->topic);
-    all[f->n++] = c;
+    f->copies[f->n++] = c;
     m->shared.n_copies++;
     rw_list_push(&m->lanes[m->next_lane++ % RW_LANES].added, &c->link);
-    return true;
 }
 
 static struct rw_mirror_rules rules_of(const struct rw_round *round,
@@ -106,15 +98,15 @@ static struct rw_mirror_rules rules_of(const struct rw_round *round,
     return rules;
 }
 
-static bool follow(struct rw_mirror *m, const struct rw_planned_topic *t)
+static void follow(struct rw_mirror *m, const struct rw_planned_topic *t)
 {
     const struct rw_mirror_rules rules = rules_of(m->round, t);
     struct rw_followed *f = find_or_add(m, t);
-    if (!f)
-        return false;
     f->planned = t;
     rw_lanes_lock(&m->shared);
-    for (int32_t i = 0; i < t->is->n_partitions && (i < f->n || add_copy(m, f, t)); i++) {
+    while (f->n < t->is->n_partitions)
+        add_copy(m, f, t);
+    for (int32_t i = 0; i < f->n; i++) {
         struct rw_copy *c = f->copies[i];
         const struct rw_saved_partition *was = &t->was->partitions[i];
         const int64_t safe_ms = rw_max(rules.safe_ms, c->rules.safe_ms);
@@ -127,27 +119,24 @@ static bool follow(struct rw_mirror *m, const struct rw_planned_topic *t)
         c->seen_end = rw_max(c->seen_end, t->is->ends[i] ? t->is->ends[i] : was->start);
     }
     rw_lanes_unlock(&m->shared);
-    return f->n == t->is->n_partitions;
 }
 
-int rw_followed_update(struct rw_mirror *m)
+void rw_followed_update(struct rw_mirror *m)
 {
     const struct rw_restore_plan *plan = &m->round->restore.plan;
-    bool fine = true;
     RW_LIST_EACH (it, &m->all_followed)
         rw_followed_of(it)->planned = NULL;
     for (const struct rw_planned_topic *t = plan->topics; t < plan->topics + plan->n_topics; t++) {
         const bool is_marked = rw_known_are_mirroring(t->is->settings);
         if (is_marked && rw_topic_is_written(t))
-            fine &= follow(m, t);
+            follow(m, t);
         if (rw_topic_is_written(t) && (!is_marked || t->is->n_partitions < t->was->n_partitions))
             m->round->lacks_output = true;
     }
     RW_LIST_EACH_SAFE (it, later, &m->all_followed)
         if (!rw_followed_of(it)->planned)
             rw_followed_drop(m, rw_followed_of(it));
-    m->round->is_followed = fine;
-    return fine ? RW_OK : rw_client_no_memory(m->target.err);
+    m->round->is_followed = true;
 }
 
 /* ---- up to when they have the source's tombstones ---- */
@@ -173,12 +162,10 @@ int rw_followed_store_times(struct rw_mirror *m)
     int32_t n = 0;
     RW_LIST_EACH (it, &m->all_followed) {
         const int64_t ms = choose_time(m, rw_followed_of(it));
-        const char *text = ms ? rw_arena_printf(&r->arena, "%" PRId64, ms) : "";
-        if (!changes || !text)
-            return rw_restore_no_memory(r);
         if (ms)
             changes[n++] = rw_setting_becomes(RW_OF_TOPIC(rw_followed_of(it)->topic),
-                                              RW_STR_LIT(RW_MIRROR_CURRENT_KEY), rw_str(text));
+                                              RW_STR_LIT(RW_MIRROR_CURRENT_KEY),
+                                              rw_str(rw_arena_printf(&r->arena, "%" PRId64, ms)));
     }
     return rw_admin_apply_changes(&m->target, changes, n, &r->arena);
 }

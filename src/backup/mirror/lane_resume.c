@@ -43,17 +43,14 @@ struct side {
     struct rw_offset_lookup *starts, *ends;
 };
 
-/* NULL: no memory. */
 static struct rw_peer *find_peer(struct rw_link *peers, int32_t node)
 {
     RW_LIST_EACH (it, peers)
         if (rw_peer_of(it)->node == node)
             return rw_peer_of(it);
     struct rw_peer *p = rw_zalloc(sizeof(*p));
-    if (p) {
-        p->node = node;
-        rw_list_push(peers, &p->link);
-    }
+    p->node = node;
+    rw_list_push(peers, &p->link);
     return p;
 }
 
@@ -97,8 +94,6 @@ static int refresh(struct resuming *r, struct rw_admin *a)
 {
     const char **names = rw_arena_array(&r->lane->scratch, (size_t)r->n, sizeof(*names));
     int n = 0;
-    if (!names)
-        return rw_client_no_memory(a->err);
     for (int i = 0; i < r->n; i++)
         names[i] = r->due[i]->topic;
     qsort(names, (size_t)r->n, sizeof(*names), rw_order_strings);
@@ -125,11 +120,10 @@ static struct rw_offset_lookup *look_up(struct resuming *r, struct rw_admin *a, 
 {
     struct rw_offset_lookup *all =
         rw_arena_array(&r->lane->scratch, (size_t)r->n + 1, sizeof(*all));
-    for (int i = 0; all && i < r->n; i++)
+    for (int i = 0; i < r->n; i++)
         all[i] = (struct rw_offset_lookup){rw_cluster_topic(a->cluster, r->due[i]->topic),
                                            r->due[i]->index, -1};
-    if (all ? rw_look_up_offsets(a->cluster, all, r->n, which, false, true, a->err)
-            : rw_client_no_memory(a->err))
+    if (rw_look_up_offsets(a->cluster, all, r->n, which, false, true, a->err))
         give_up(r, a->err->text);
     return all;
 }
@@ -198,9 +192,9 @@ void rw_lane_resume(struct rw_lane *l)
         n++;
     }
     rw_arena_reset(&l->scratch);
-    if (!is_due || now_us < l->resumed_us + RESUME_US ||
-        !(r.due = rw_arena_array(&l->scratch, n, sizeof(struct rw_copy *))))
+    if (!is_due || now_us < l->resumed_us + RESUME_US)
         return;
+    r.due = rw_arena_array(&l->scratch, n, sizeof(struct rw_copy *));
     l->resumed_us = now_us;
     RW_LIST_EACH (it, &l->copies)
         if (!rw_copy_of(it)->from && rw_copy_of(it)->resume_us <= now_us)

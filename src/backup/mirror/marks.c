@@ -28,9 +28,8 @@ const char *rw_round_list_brokers(struct rw_mirror *m)
             rw_buf_printf(&live, strchr(n->host, ':') ? "[%s]:%d," : "%s:%d,", n->host, n->port);
     }
     const struct rw_str text = rw_str(rw_buf_cstr(&live));
-    const char *all = live.failed ? NULL
-                                  : rw_name_list_join(rw_str(m->from), text, BROKERS_MAX,
-                                                      &m->round->restore.arena);
+    const char *all =
+        rw_name_list_join(rw_str(m->from), text, BROKERS_MAX, &m->round->restore.arena);
     rw_buf_deinit(&live);
     return all;
 }
@@ -49,8 +48,6 @@ static int store_brokers(struct rw_mirror *m, struct rw_setting_change *changes)
         if (rw_name_list_covers(stored, live))
             continue;
         const char *all = rw_name_list_join(live, stored, n_earlier, &r->arena);
-        if (!all)
-            return rw_restore_no_memory(r);
         changes[n++] = rw_setting_becomes(RW_OF_TOPIC(f->topic), RW_STR_LIT(RW_MIRROR_SOURCE_KEY),
                                           rw_str(all));
     }
@@ -84,8 +81,6 @@ int rw_round_store_marks(struct rw_mirror *m)
     if (m->promotes)
         return RW_OK;
     struct rw_setting_change *changes = rw_restore_array(r, m->followed.n, sizeof(*changes));
-    if (!changes)
-        return rw_restore_no_memory(r);
     const int rc = store_brokers(m, changes);
     return rc || m->args.n_topics > 0 ? rc : store_patterns(m, changes);
 }
@@ -98,7 +93,7 @@ bool rw_mirror_is_marked_diverged(struct rw_known_settings topic, int32_t partit
     return rw_str_is(stored, "*") || rw_name_list_covers(stored, rw_str(name));
 }
 
-/* A partition stays in the list until its lane has found it to match. NULL: no memory. */
+/* A partition stays in the list until its lane has found it to match. */
 static const char *list_diverged(struct rw_mirror *m, const struct rw_followed *f)
 {
     struct rw_buf list = {0};
@@ -109,7 +104,7 @@ static const char *list_diverged(struct rw_mirror *m, const struct rw_followed *
             rw_buf_printf(&list, list.n > 0 ? ",%d" : "%d", i);
     }
     const char *text = list.n > DIVERGED_BYTES_MAX ? "*" : rw_buf_cstr(&list);
-    text = list.failed ? NULL : rw_arena_cstr(&m->round->restore.arena, rw_str(text));
+    text = rw_arena_cstr(&m->round->restore.arena, rw_str(text));
     rw_buf_deinit(&list);
     return text;
 }
@@ -123,8 +118,6 @@ int rw_round_store_diverged(struct rw_mirror *m)
         const struct rw_followed *f = rw_followed_of(it);
         const struct rw_str stored = rw_known_own(f->planned->is->settings, RW_MIRROR_DIVERGED_KEY);
         const char *list = list_diverged(m, f);
-        if (!changes || !list)
-            return rw_restore_no_memory(r);
         if (*list ? !rw_str_is(stored, list) : stored.n > 0)
             changes[n++] =
                 rw_setting_becomes(RW_OF_TOPIC(f->topic), RW_STR_LIT(RW_MIRROR_DIVERGED_KEY),
@@ -139,12 +132,11 @@ int rw_mirror_recall_brokers(struct rw_admin *a, const struct rw_restore_args *a
     struct rw_arena scratch = {0};
     struct rw_seen_topics here = {0};
     const char *all = from;
-    int rc = rw_seen_topics_ask(a, args, NULL, &scratch, &here);
+    const int rc = rw_seen_topics_ask(a, args, NULL, &scratch, &here);
     for (size_t i = 0; !rc && i < here.n; i++) {
         const struct rw_str stored = rw_known_own(here.at[i].settings, RW_MIRROR_SOURCE_KEY);
         if (rw_name_list_covers(stored, rw_str(from)) && !rw_name_list_covers(rw_str(all), stored))
             all = rw_name_list_join(rw_str(all), stored, BROKERS_MAX, arena);
-        rc = all ? RW_OK : rw_client_no_memory(a->err);
     }
     rw_arena_deinit(&scratch);
     if (!rc)

@@ -96,15 +96,13 @@ static int plan_round(struct rw_mirror *m, const struct rw_seen_topics *cached)
     m->n_faults = 0;
     m->is_source_gone = false;
     rw_mirror_keep(m, &m->round, rw_zalloc(sizeof(*m->round)));
-    if (!m->round)
-        return rw_client_no_memory(m->target.err);
     struct rw_restore *r = &m->round->restore;
     *r = (struct rw_restore){&m->once, m->args, .is_fenced = !m->promotes};
     int rc = m->has_planned ? RW_OK : rw_restore_survey_brokers(&m->brokers);
     rc = rc ? rc : rw_round_load(m, cached);
     rc = rc ? rc : rw_round_survey(m);
-    if (!rc && rw_restore_plan(&r->saved, &r->present, &r->args, &r->arena, &r->plan))
-        rc = rw_restore_no_memory(r);
+    if (!rc)
+        rw_restore_plan(&r->saved, &r->present, &r->args, &r->arena, &r->plan);
     if (!cached) {
         rw_mirror_keep(m, &m->cached, rc || m->promotes ? NULL : m->round);
         m->cached_us = m->began_us;
@@ -181,11 +179,11 @@ int rw_mirror_carry_out(struct rw_mirror *m, int planned)
     struct rw_cluster *cluster = m->target.cluster;
     const int64_t pause_us = rw_max((rw_cluster_now(cluster) - m->began_us) * PAUSES_PER_PLAN,
                                     planned ? 0 : idle_pause_us(m));
-    const int rc = planned ? planned : rw_followed_update(m);
     bool has_new_partitions = false;
     size_t none = 0;
-    rw_mirror_tell_failure(m, rc);
-    if (!rc) {
+    rw_mirror_tell_failure(m, planned);
+    if (!planned) {
+        rw_followed_update(m);
         rw_mirror_tell_failure(m, act(m, &has_new_partitions));
         rw_followed_trim(m);
         rw_mirror_tell_failure(m, rw_followed_store_times(m));
@@ -203,7 +201,7 @@ int rw_mirror_carry_out(struct rw_mirror *m, int planned)
         if (rw_dial_wait(cluster->dialer, NULL, 0, LOOK_US, &none) == RW_E_CANCELED)
             return RW_E_CANCELED;
     } while (!has_new_partitions && rw_cluster_now(cluster) < until_us);
-    if (!rc) {
+    if (!planned) {
         rw_mirror_tell_failure(m, rw_round_store_diverged(m));
         rw_round_tell_stalls(m);
     }

@@ -25,8 +25,6 @@ const char *rw_name_list_join(struct rw_str first, struct rw_str second, int n_m
 {
     char *text = rw_arena_alloc(arena, (size_t)(rw_max(first.n, 0) + rw_max(second.n, 0)) + 2);
     char *end = text;
-    if (!text)
-        return NULL;
     while (first.n > 0 || (second.n > 0 && n_more > 0)) {
         struct rw_str *from = first.n > 0 ? &first : &second;
         const struct rw_str name = rw_text_cut(from, ',');

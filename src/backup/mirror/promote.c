@@ -20,18 +20,14 @@ static bool is_of_mirror(const struct rw_seen_topic *t)
     return t && rw_text_begins(rw_known_moment(t->settings), RW_MIRROR_MOMENT);
 }
 
-/* False: no memory. */
-static bool add_stored_patterns(struct rw_promotion *p, struct rw_restore_args *args)
+static void add_stored_patterns(struct rw_promotion *p, struct rw_restore_args *args)
 {
     for (size_t i = 0; i < p->seen.n; i++) {
         const struct rw_str stored = rw_known_own(p->seen.at[i].settings, RW_MIRROR_EXCLUDE_KEY);
         if (rw_seen_awaits_promotion(&p->seen.at[i]) &&
-            !rw_name_list_covers(rw_str(args->excluded), stored) &&
-            !(args->excluded =
-                  rw_name_list_join(rw_str(args->excluded), stored, INT32_MAX, p->arena)))
-            return false;
+            !rw_name_list_covers(rw_str(args->excluded), stored))
+            args->excluded = rw_name_list_join(rw_str(args->excluded), stored, INT32_MAX, p->arena);
     }
-    return true;
 }
 
 int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a, struct rw_restore_args *args)
@@ -41,9 +37,10 @@ int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a, struct rw_rest
     bool has_any = false;
     const int rc = rw_seen_topics_ask(a, args, NULL, p->arena, &all);
     p->seen = all;
-    if (rc || !add_stored_patterns(p, args) ||
-        !(p->topics = rw_arena_array(p->arena, all.n + 1, sizeof(*p->topics))))
-        return rc ? rc : rw_client_no_memory(a->err);
+    if (rc)
+        return rc;
+    add_stored_patterns(p, args);
+    p->topics = rw_arena_array(p->arena, all.n + 1, sizeof(*p->topics));
     for (const struct rw_seen_topic *t = all.at; t < all.at + all.n; t++) {
         if (args->n_topics == 0 && rw_seen_awaits_promotion(t) && !rw_mirror_wants(args, t->there))
             rw_admin_tell(a,
@@ -78,20 +75,19 @@ int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a, struct rw_rest
 static const char *find_movement(struct rw_promotion *p, const struct rw_saved_cluster *now,
                                  const struct rw_saved_cluster *before)
 {
-    const char *text = "";
-    for (size_t i = 0; text && !*text && i < now->n_topics; i++) {
+    for (size_t i = 0; i < now->n_topics; i++) {
         const struct rw_saved_topic *a = &now->topics[i], *b = rw_saved_topic(before, a->name);
         bool is_same = b && a->n_partitions == b->n_partitions;
         for (int32_t k = 0; is_same && k < a->n_partitions; k++)
             is_same = a->partitions[k].end == b->partitions[k].end;
         if (!is_same)
-            text = rw_arena_printf(p->arena, "%s is still written at the source", a->name);
+            return rw_arena_printf(p->arena, "%s is still written at the source", a->name);
     }
-    for (size_t i = 0; text && !*text && i < now->n_positions; i++)
+    for (size_t i = 0; i < now->n_positions; i++)
         if (i >= before->n_positions || now->positions[i].offset != before->positions[i].offset)
-            text = rw_arena_printf(p->arena, "the group %s still commits offsets at the source",
+            return rw_arena_printf(p->arena, "the group %s still commits offsets at the source",
                                    now->positions[i].group);
-    return !text ? "the source is still in use" : *text ? text : NULL;
+    return NULL;
 }
 
 static const char *find_obstacle(struct rw_promotion *p, const struct rw_mirror *m,
@@ -104,16 +100,13 @@ static const char *find_obstacle(struct rw_promotion *p, const struct rw_mirror 
         return "an error reported above persists";
     if (m->stored == m->round)
         return movement;
-    const struct rw_copy_progress progress =
-        laggard ? rw_followed_progress(m, laggard) : (struct rw_copy_progress){0};
-    const char *text =
-        laggard
-            ? rw_arena_printf(p->arena, "%s-%d lacks records: %s", laggard->topic, laggard->index,
-                              progress.trouble_ms
-                                  ? progress.trouble
-                                  : "it is behind, or the source has an open transaction")
-            : NULL;
-    return text ? text : "the copy is behind";
+    if (!laggard)
+        return "the copy is behind";
+    const struct rw_copy_progress progress = rw_followed_progress(m, laggard);
+    return rw_arena_printf(p->arena, "%s-%d lacks records: %s", laggard->topic, laggard->index,
+                           progress.trouble_ms
+                               ? progress.trouble
+                               : "it is behind, or the source has an open transaction");
 }
 
 /* The members of a streams group (KIP-1071) are assigned tasks, so its committed offsets have to
@@ -154,7 +147,7 @@ static const char *find_member(struct rw_promotion *p, struct rw_mirror *m)
         name ? rw_arena_printf(p->arena, "the group %s still has members at the source", name)
              : NULL;
     rw_arena_deinit(&scratch);
-    return name && !text ? "the source is still in use" : text;
+    return text;
 }
 
 /* Sets p->obstacle. */
@@ -323,8 +316,7 @@ int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
     rc = rc ? rc : rw_seen_offsets_ask(&m->target, p->arena, &p->seen);
     for (size_t i = 0; i < p->seen.n; i++)
         n += p->seen.at[i].n_partitions;
-    if (!(p->partitions = rw_admin_rows(p->arena, n, sizeof(*p->partitions))))
-        return rw_client_no_memory(m->target.err);
+    p->partitions = rw_admin_rows(p->arena, n, sizeof(*p->partitions));
     for (size_t i = 0; !rc && i < p->seen.n; i++)
         if (is_chosen(p, m, &p->seen.at[i]))
             rc = measure_topic(p, m, &p->seen.at[i]);
@@ -343,8 +335,6 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
         rw_admin_rows(p->arena, (int32_t)((1 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
     struct rw_arena scratch = {0};
     int32_t n = 0;
-    if (!changes)
-        return rw_client_no_memory(m->target.err);
     for (const struct rw_seen_topic *t = p->seen.at; t < p->seen.at + p->seen.n; t++) {
         const struct rw_resource of = RW_OF_TOPIC(t->there->name);
         if (t->error && is_chosen(p, m, t))

@@ -3,6 +3,7 @@
 
 #include "backup/mirror/name_list.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "client/admin/one_topic.h"
 #include "meta/log_topics.h"
 
@@ -25,7 +26,7 @@ bool rw_mirror_hashes_have(const struct rw_map *set, uint64_t hash)
 void rw_mirror_hashes_add(struct rw_map *set, uint64_t hash)
 {
     if (!rw_mirror_hashes_have(set, hash))
-        (void)!rw_map_put(set, hash, (void *)(uintptr_t)(hash | 1));
+        rw_assert_allocated(rw_map_put(set, hash, (void *)(uintptr_t)(hash | 1)));
 }
 
 /* ---- words ---- */

@@ -36,7 +36,7 @@ static inline struct rw_followed *rw_followed_of(struct rw_link *it)
 }
 
 /* Gives the lanes the plan's partitions, and takes the others from them. */
-RW_MUST int rw_followed_update(struct rw_mirror *m);
+void rw_followed_update(struct rw_mirror *m);
 /* NULL: it is not followed. */
 struct rw_followed *rw_followed_find(const struct rw_mirror *m, const char *topic);
 struct rw_copy *rw_followed_copy(const struct rw_mirror *m, const char *topic, int32_t partition);
@@ -49,7 +49,7 @@ void rw_followed_trim(struct rw_mirror *m);
 
 /* ---- marks.c ---- */
 
-/* m->from, and the source's live brokers. NULL: no memory. */
+/* m->from, and the source's live brokers. */
 const char *rw_round_list_brokers(struct rw_mirror *m);
 RW_MUST int rw_round_store_marks(struct rw_mirror *m);
 /* Stores which copies have diverged. Retention or compaction at the source erases the evidence. */
@@ -83,6 +83,6 @@ void rw_mirror_tell_history(struct rw_mirror *m, const struct rw_seen_topic *t);
 /* What keeps records or positions from following. */
 void rw_round_tell_stalls(struct rw_mirror *m);
 
-/* A set of hashes. Without memory it stays as it is. */
+/* A set of hashes. */
 bool rw_mirror_hashes_have(const struct rw_map *set, uint64_t hash);
 void rw_mirror_hashes_add(struct rw_map *set, uint64_t hash);

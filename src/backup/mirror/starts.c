@@ -70,8 +70,6 @@ static int trim_at(struct rw_mirror *m, int32_t leader, struct rw_arena *scratch
 {
     struct rw_admin_partition *list = rw_arena_array(scratch, m->shared.n_copies, sizeof(*list));
     int32_t n = 0;
-    if (!list)
-        return rw_client_no_memory(m->target.err);
     RW_LIST_EACH (it, &m->all_followed) {
         const struct rw_followed *f = rw_followed_of(it);
         const struct rw_topic *t = rw_seen_topic(&m->round->here, f->topic)->there;

@@ -15,27 +15,26 @@ static int compare_records(struct rw_live_range has, struct rw_live_range had, b
                            struct rw_matching *c)
 {
     struct rw_live_reader here = {.range = has}, there = {.range = had};
-    int in_here = rw_live_reader_next(&here), in_there = rw_live_reader_next(&there), rc = RW_OK;
-    while (!rc && in_here >= 0 && in_there >= 0 && !c->has_other && !c->has_hole &&
+    int in_here = rw_live_reader_next(&here), in_there = rw_live_reader_next(&there);
+    while (in_here >= 0 && in_there >= 0 && !c->has_other && !c->has_hole &&
            (in_here || (in_there && (there.record.offset < has.end || rw_matching_is_open(c))))) {
         const int64_t a = in_here ? here.record.offset : INT64_MAX;
         const int64_t b = in_there ? there.record.offset : INT64_MAX;
         if (a < b)
-            rc = rw_matching_see(c, &here.record, RW_ONLY_IN_CLUSTER);
+            rw_matching_see(c, &here.record, RW_ONLY_IN_CLUSTER);
         else if (b < a)
-            rc = rw_matching_see(c, &there.record,
-                                 b < has.end ? RW_ONLY_SAVED : RW_YET_TO_BE_WRITTEN);
+            rw_matching_see(c, &there.record, b < has.end ? RW_ONLY_SAVED : RW_YET_TO_BE_WRITTEN);
         else
-            rc = rw_matching_see(c, &there.record,
-                                 is_same(&here.record, &there.record, has_masks)
-                                     ? RW_IN_BOTH
-                                     : RW_IN_BOTH_BUT_DIFFERENT);
+            rw_matching_see(c, &there.record,
+                            is_same(&here.record, &there.record, has_masks)
+                                ? RW_IN_BOTH
+                                : RW_IN_BOTH_BUT_DIFFERENT);
         in_here = a <= b ? rw_live_reader_next(&here) : in_here;
         in_there = b <= a ? rw_live_reader_next(&there) : in_there;
     }
     rw_live_reader_deinit(&here);
     rw_live_reader_deinit(&there);
-    return rc ? rw_client_no_memory(has.admin->err) : (int)rw_min(0, rw_min(in_here, in_there));
+    return (int)rw_min(0, rw_min(in_here, in_there));
 }
 
 /* On the way back the source began as a copy of this very topic, so the last record will do. */
@@ -89,8 +88,7 @@ static void compare_topic(struct rw_mirror *m, const struct rw_saved_topic *was,
     m->round->lacks_output = true;
 }
 
-/* False: no memory. */
-static bool survey_topic(struct rw_mirror *m, const struct rw_saved_topic *was,
+static void survey_topic(struct rw_mirror *m, const struct rw_saved_topic *was,
                          struct rw_present_topic *is)
 {
     struct rw_restore *r = &m->round->restore;
@@ -98,8 +96,8 @@ static bool survey_topic(struct rw_mirror *m, const struct rw_saved_topic *was,
     const size_t n = (size_t)was->n_partitions;
     *is = (struct rw_present_topic){was->name, .starts = rw_restore_array(r, n, sizeof(int64_t)),
                                     .ends = rw_restore_array(r, n, sizeof(int64_t))};
-    if (!seen || !is->starts || !is->ends)
-        return is->starts && is->ends;
+    if (!seen)
+        return;
     is->exists = true;
     is->id = seen->id;
     is->n_partitions = seen->n_partitions;
@@ -111,7 +109,6 @@ static bool survey_topic(struct rw_mirror *m, const struct rw_saved_topic *was,
     }
     if (rw_mirror_compares(&r->saved, was, is))
         compare_topic(m, was, is);
-    return true;
 }
 
 /* Two clusters may have been given one id, and one cluster may have two listeners. */
@@ -139,10 +136,9 @@ int rw_round_survey(struct rw_mirror *m)
     r->present = (struct rw_present_cluster){
         rw_mirror_now_ms(m), m->target.cluster->n_nodes, m->brokers.present.has_cold_storage,
         .topics = rw_restore_array(r, r->saved.n_topics, sizeof(*r->present.topics))};
-    bool fine = r->topics && r->present.topics;
-    for (size_t i = 0; fine && i < r->saved.n_topics; i++)
-        fine = survey_topic(m, &r->saved.topics[i], &r->present.topics[i]);
-    int rc = fine ? rw_restore_survey_access(r) : rw_restore_no_memory(r);
+    for (size_t i = 0; i < r->saved.n_topics; i++)
+        survey_topic(m, &r->saved.topics[i], &r->present.topics[i]);
+    int rc = rw_restore_survey_access(r);
     rc = rc ? rc : rw_restore_survey_defaults(r);
     if (r->present.defaults.n == 0)
         r->present.defaults = m->round->here.defaults;

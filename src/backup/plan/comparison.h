@@ -36,9 +36,7 @@ struct rw_matching {
     struct rw_map stale, lacking; /* hashes of keys */
 };
 
-/* RW_E_NOMEM. */
-RW_MUST int rw_matching_see(struct rw_matching *c, const struct rw_record *record,
-                            enum rw_compared where);
+void rw_matching_see(struct rw_matching *c, const struct rw_record *record, enum rw_compared where);
 /* Records that are yet to be written may still change the result. */
 bool rw_matching_is_open(const struct rw_matching *c);
 /* Frees it. */

@@ -63,8 +63,7 @@ struct rw_str rw_objects_starts(const struct rw_saved_topic *t, const int64_t *e
         if ((ends ? !is_empty || is_added : start > 0) && text.n <= STARTS_BYTES_MAX)
             needed = text.n;
     }
-    const char *starts =
-        text.failed ? NULL : rw_arena_printf(arena, "%.*s", (int)needed, rw_buf_cstr(&text));
+    const char *starts = rw_arena_printf(arena, "%.*s", (int)needed, rw_buf_cstr(&text));
     rw_buf_deinit(&text);
-    return starts ? rw_str(starts) : RW_STR_NULL;
+    return rw_str(starts);
 }

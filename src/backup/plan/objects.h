@@ -1,5 +1,4 @@
-/* The settings by which the leaders of a new topic find the objects of a saved one. A null result
- * means that there is no memory. */
+/* The settings by which the leaders of a new topic find the objects of a saved one. */
 #pragma once
 
 #include "backup/plan/saved.h"

@@ -139,8 +139,8 @@ static void join_topic(struct rw_planning *p, struct rw_saved_topic *was,
                      was->name);
 }
 
-int rw_restore_join(struct rw_saved_cluster *earlier, struct rw_saved_cluster *later,
-                    struct rw_arena *arena, struct rw_restore_warnings *ret_warnings)
+void rw_restore_join(struct rw_saved_cluster *earlier, struct rw_saved_cluster *later,
+                     struct rw_arena *arena, struct rw_restore_warnings *ret_warnings)
 {
     struct rw_planning p = {.saved = earlier, .arena = arena};
     const char *older_topic = NULL;
@@ -156,10 +156,7 @@ int rw_restore_join(struct rw_saved_cluster *earlier, struct rw_saved_cluster *l
         join_group(&p, later, i, older_topic);
     for (size_t i = 0; i < earlier->n_positions; i = end_of_group(earlier, i))
         warn_if_behind(&p, later, i);
-    if (p.lacks_memory)
-        return RW_E_NOMEM;
     *ret_warnings = p.plan.warnings;
-    return RW_OK;
 }
 
 /* ---- the order ---- */
@@ -257,34 +254,28 @@ static void add_actions(struct rw_planning *p)
         rw_planning_act(p, (struct rw_action){.kind = RW_DO_ADD_ALERT_RULES});
 }
 
-int rw_restore_plan(const struct rw_saved_cluster *saved, const struct rw_present_cluster *present,
-                    const struct rw_restore_args *args, struct rw_arena *arena,
-                    struct rw_restore_plan *ret_plan)
+void rw_restore_plan(const struct rw_saved_cluster *saved, const struct rw_present_cluster *present,
+                     const struct rw_restore_args *args, struct rw_arena *arena,
+                     struct rw_restore_plan *ret_plan)
 {
     struct rw_planning p = {saved, present, args, arena, .plan.n_topics = saved->n_topics};
     p.plan.topics = rw_arena_array(arena, saved->n_topics + 1, sizeof(*p.plan.topics));
-    if (!p.plan.topics)
-        return RW_E_NOMEM;
     for (size_t i = 0; !p.plan.refusal.code && i < saved->n_topics; i++) {
         p.plan.topics[i] = (struct rw_planned_topic){&saved->topics[i], .is = &present->topics[i]};
         rw_planning_choose_fate(&p, &p.plan.topics[i]);
     }
     if (!p.plan.refusal.code)
         add_actions(&p);
-    if (p.lacks_memory)
-        return RW_E_NOMEM;
     *ret_plan = p.plan;
-    return RW_OK;
 }
 
-int rw_restore_plan_settings(const struct rw_saved_cluster *saved,
-                             const struct rw_present_cluster *present,
-                             const struct rw_restore_args *args, struct rw_arena *arena,
-                             struct rw_planned_topic *t, struct rw_restore_warnings *ret_warnings)
+void rw_restore_plan_settings(const struct rw_saved_cluster *saved,
+                              const struct rw_present_cluster *present,
+                              const struct rw_restore_args *args, struct rw_arena *arena,
+                              struct rw_planned_topic *t, struct rw_restore_warnings *ret_warnings)
 {
     struct rw_planning p = {saved, present, args, arena, .plan = {t, .n_topics = 1}};
     t->gets = (struct rw_planned_settings){0};
     rw_planning_prepare_topic(&p, 0);
     *ret_warnings = p.plan.warnings;
-    return p.lacks_memory ? RW_E_NOMEM : RW_OK;
 }

@@ -183,19 +183,17 @@ struct rw_restore_plan {
  *
  * Positions, schemas and alert rules are compared when their action has its turn, by
  * rw_restore_position(), backup/schemas/merge.h and the ruler. The plan lies in the arena, and
- * points into its inputs. RW_E_NOMEM.
+ * points into its inputs.
  */
-RW_MUST int rw_restore_plan(const struct rw_saved_cluster *saved,
-                            const struct rw_present_cluster *present,
-                            const struct rw_restore_args *args, struct rw_arena *arena,
-                            struct rw_restore_plan *ret_plan);
+void rw_restore_plan(const struct rw_saved_cluster *saved, const struct rw_present_cluster *present,
+                     const struct rw_restore_args *args, struct rw_arena *arena,
+                     struct rw_restore_plan *ret_plan);
 
-/* Plans t->gets again for a topic that is created, after t->is has changed. RW_E_NOMEM. */
-RW_MUST int rw_restore_plan_settings(const struct rw_saved_cluster *saved,
-                                     const struct rw_present_cluster *present,
-                                     const struct rw_restore_args *args, struct rw_arena *arena,
-                                     struct rw_planned_topic *t,
-                                     struct rw_restore_warnings *ret_warnings);
+/* Plans t->gets again for a topic that is created, after t->is has changed. */
+void rw_restore_plan_settings(const struct rw_saved_cluster *saved,
+                              const struct rw_present_cluster *present,
+                              const struct rw_restore_args *args, struct rw_arena *arena,
+                              struct rw_planned_topic *t, struct rw_restore_warnings *ret_warnings);
 
 static inline bool rw_topic_is_written(const struct rw_planned_topic *t)
 {
@@ -215,6 +213,6 @@ int64_t rw_restore_position(const struct rw_saved_cluster *saved, const struct r
 /* For a restore from two moments. If a topic is only in the earlier one, it lacks what a job has
  * made of later records. So the positions of `later` go back, and each such group is named.
  * A topic that was made anew in between gets its successor. One that is in both takes no writes
- * until it has the records of both. RW_E_NOMEM. */
-RW_MUST int rw_restore_join(struct rw_saved_cluster *earlier, struct rw_saved_cluster *later,
-                            struct rw_arena *arena, struct rw_restore_warnings *ret_warnings);
+ * until it has the records of both. */
+void rw_restore_join(struct rw_saved_cluster *earlier, struct rw_saved_cluster *later,
+                     struct rw_arena *arena, struct rw_restore_warnings *ret_warnings);

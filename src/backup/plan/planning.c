@@ -11,10 +11,6 @@ void *rw_planning_append(struct rw_planning *p, void *list, size_t *n, const voi
                          size_t size)
 {
     char *at = *n & (*n - 1) ? list : rw_arena_array(p->arena, *n ? 2 * *n : 1, size);
-    if (!at) {
-        p->lacks_memory = true;
-        return list;
-    }
     if (at != list && *n > 0)
         memcpy(at, list, *n * size);
     memcpy(at + (*n)++ * size, item, size);
@@ -27,9 +23,7 @@ __attribute__((format(printf, 2, 0))) static const char *format_text(struct rw_p
 {
     char text[TEXT_BYTES];
     (void)vsnprintf(text, sizeof(text), format, args);
-    const char *kept = rw_arena_cstr(p->arena, rw_str(text));
-    p->lacks_memory |= !kept;
-    return kept ? kept : "";
+    return rw_arena_cstr(p->arena, rw_str(text));
 }
 
 const char *rw_planning_text(struct rw_planning *p, const char *format, ...)

@@ -1,4 +1,4 @@
-/* What the files of the planner share. A lack of memory is noted, and fails the plan at its end. */
+/* What the files of the planner share. */
 #pragma once
 
 #include "backup/plan/plan.h"
@@ -9,7 +9,6 @@ struct rw_planning {
     const struct rw_restore_args *args;
     struct rw_arena *arena;
     struct rw_restore_plan plan;
-    bool lacks_memory;
 };
 
 /* ---- planning.c ---- */

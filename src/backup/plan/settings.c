@@ -308,7 +308,6 @@ void rw_planning_mirror_topic(struct rw_planning *p, size_t topic)
 static void name_objects(struct rw_planning *p, struct rw_planned_topic *t, const char *key,
                          struct rw_str value)
 {
-    p->lacks_memory |= !value.p;
     if (value.n > 0)
         rw_planning_set(p, &t->gets, rw_str(key), value);
 }

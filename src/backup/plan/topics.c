@@ -296,7 +296,6 @@ static void choose_for_taking_up(struct rw_planning *p, struct rw_planned_topic 
     const struct rw_str sources = rw_objects_sources(t->was, p->arena);
     char id[RW_UUID_TEXT_SIZE];
     rw_uuid_format(t->was->id, id);
-    p->lacks_memory |= !sources.p;
     t->fate = is->exists ? RW_TOPIC_KEPT : RW_TOPIC_CREATED;
     if (is->exists && rw_uuid_eq(is->id, t->was->id)) {
         refuse_if_not_tiered(t);

@@ -78,8 +78,6 @@ static int add_user(struct rw_restore *r, const struct rw_user_scram_credential_
     uint8_t *keys = rw_arena_alloc(arena, n + 1);
     const struct rw_salted_password password = {u->iterations, u->salt, {keys, n}};
     const char *what = rw_arena_printf(arena, "the user %.*s", u->name.n, u->name.p);
-    if (!keys || !what)
-        return rw_restore_no_memory(r);
     memcpy(keys, u->stored_key.p, u->stored_key.n);
     memcpy(keys + u->stored_key.n, u->server_key.p, u->server_key.n);
     const int rc =
@@ -104,8 +102,7 @@ int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
                                t->is->name, NULL);
     }
     const char *what = rw_arena_printf(arena, "the settings of %.*s", name.n, name.p);
-    return what ? rw_admin_alter_settings(a, action->of, action->settings.at, n, what, arena)
-                : rw_restore_no_memory(r);
+    return rw_admin_alter_settings(a, action->of, action->settings.at, n, what, arena);
 }
 
 /* A cluster stores Kafka's settings before our own, and a topic that is closed but not yet marked
@@ -181,8 +178,7 @@ static int undo_closing(struct rw_restore *r, const struct rw_planned_topic *t,
                         struct rw_arena *arena)
 {
     struct rw_action undo = {RW_DO_CONFIGURE, .of = RW_OF_TOPIC(t->is->name), .settings = t->gets};
-    if (!(undo.settings.at = rw_arena_array(arena, t->gets.n, sizeof(*t->gets.at))))
-        return rw_restore_no_memory(r);
+    undo.settings.at = rw_arena_array(arena, t->gets.n, sizeof(*t->gets.at));
     for (size_t i = 0; i < t->gets.n; i++) {
         const struct rw_known_setting *had = rw_known_find(t->is->settings, t->gets.at[i].name);
         undo.settings.at[i] = (struct rw_pair){
@@ -266,8 +262,6 @@ static int commit_positions(struct rw_restore *r, const struct rw_action *action
         if (offset < 0 || r->topics[p->topic].lacks_records)
             continue;
         struct rw_position *added = rw_positions_add(&gets, arena, topic, p->partition);
-        if (!added)
-            return rw_client_no_memory(err);
         added->offset = offset;
         added->metadata = p->metadata;
     }

@@ -75,7 +75,7 @@ static int find_conflicts(struct rw_restore *r, struct rw_arena *arena, struct r
     }
     if (n > NAMED_MAX)
         rw_buf_printf(names, " and %d more", n - NAMED_MAX);
-    return names->failed ? rw_restore_no_memory(r) : worst;
+    return worst;
 }
 
 int rw_restore_check_groups(struct rw_restore *r)

@@ -91,8 +91,6 @@ int rw_batcher_add_whole(struct rw_batcher *b, const struct rw_batch *batch, str
         return rc;
     rw_buf_clear(copy);
     rw_buf_add(copy, bytes.p, bytes.n);
-    if (copy->failed)
-        return fail_to_make_batch(b, RW_E_NOMEM);
     rw_store_be16(copy->p + RW_BATCH_CRC_FROM,
                   batch->attributes & (RW_ATTR_CODEC_MASK | RW_ATTR_LOG_APPEND_TIME));
     rw_batch_set_producer(copy->p, copy->n, RW_NO_PRODUCER_ID, RW_NO_PRODUCER_EPOCH,

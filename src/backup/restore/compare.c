@@ -52,22 +52,21 @@ static int compare_next_offset(struct walk *w)
     const int64_t saved_at = w->has_saved ? w->saved.record.offset : INT64_MAX;
     int rc = RW_OK;
     if (living_at == saved_at) {
-        rc = is_same(w);
-        rc = rc < 0 ? rc
-                    : rw_matching_see(&w->comparison, &w->saved.record,
-                                      rc ? RW_IN_BOTH : RW_IN_BOTH_BUT_DIFFERENT);
+        if ((rc = is_same(w)) >= 0)
+            rw_matching_see(&w->comparison, &w->saved.record,
+                            rc ? RW_IN_BOTH : RW_IN_BOTH_BUT_DIFFERENT);
     } else if (saved_at < living_at) {
-        rc = rw_matching_see(&w->comparison, &w->saved.record,
-                             saved_at < w->living.range.end ? RW_ONLY_SAVED : RW_YET_TO_BE_WRITTEN);
+        rw_matching_see(&w->comparison, &w->saved.record,
+                        saved_at < w->living.range.end ? RW_ONLY_SAVED : RW_YET_TO_BE_WRITTEN);
     } else if (!(w->living.records.batch.attributes &
                  RW_ATTR_TRANSACTIONAL)) { /* it may be aborted */
-        rc = rw_matching_see(&w->comparison, &w->living.record, RW_ONLY_IN_CLUSTER);
+        rw_matching_see(&w->comparison, &w->living.record, RW_ONLY_IN_CLUSTER);
     }
     if (living_at <= saved_at)
         w->has_living = next_living(&w->living);
     if (saved_at <= living_at)
         w->has_saved = rw_record_reader_next(&w->saved);
-    return rc;
+    return rc < 0 ? rc : RW_OK;
 }
 
 static bool goes_on(const struct walk *w)
@@ -97,7 +96,7 @@ static int compare_all(struct rw_restore *r, const struct rw_backup_log *log,
     w.has_saved = rw_record_reader_open(&w.saved, &r->source->generation, log, range.start);
     w.has_saved = w.has_saved ? w.has_saved : rw_record_reader_next(&w.saved);
     while (!rc && goes_on(&w))
-        rc = compare_next_offset(&w) ? rw_restore_no_memory(r) : RW_OK;
+        rc = compare_next_offset(&w) ? rw_client_no_memory(rw_restore_err(r)) : RW_OK;
     const enum rw_match match = rw_matching_end(&w.comparison);
     *ret_match = w.living.is_cut_short && match != RW_MATCH_OTHER ? RW_MATCH_UNKNOWN : match;
     rw_record_reader_close(&w.saved);

@@ -140,8 +140,6 @@ static int start_task(struct rw_restore *r, struct rw_topic_copy *t, int32_t fir
     struct rw_copiers *copiers = r->caller->copiers;
     int rc = RW_OK;
     struct rw_partition_copy *p = rw_alloc(sizeof(*p));
-    if (!p)
-        return rw_restore_no_memory(r);
     *p = (struct rw_partition_copy){{.work = rw_partition_copy_work}, t, .first = first, .n = n};
     t->holders++;
     copiers->start(copiers, &p->task);
@@ -155,8 +153,6 @@ int rw_restore_copy_records(struct rw_restore *r, size_t topic)
     const struct rw_planned_topic *planned = &r->plan.topics[topic];
     const struct rw_present_topic *is = planned->is;
     struct rw_topic_copy *t = rw_arena_alloc(&r->arena, sizeof(*t));
-    if (!t)
-        return rw_restore_no_memory(r);
     *t = (struct rw_topic_copy){r, topic, .holders = 1};
     t->is_untouched = is->exists && !rw_str_is(rw_known_own(is->settings, RW_CLOSING_KEY), "0");
     int rc = rw_restore_masking_open(r, is->name, &t->masking);

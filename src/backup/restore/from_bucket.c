@@ -5,76 +5,68 @@
 #include "base/order.h"
 #include "meta/tiering.h"
 
-/* ---- as a saved cluster; false means that there is no memory ---- */
+/* ---- as a saved cluster ---- */
 
-static bool load_settings(struct rw_restore *r, const struct rw_cold_state_config *from, int32_t n,
+static void load_settings(struct rw_restore *r, const struct rw_cold_state_config *from, int32_t n,
                           enum rw_setting_origin origin, struct rw_known_settings *into)
 {
     into->at = rw_restore_array(r, (size_t)rw_max(n, 0), sizeof(*into->at));
-    for (int32_t i = 0; into->at && i < n; i++)
+    for (int32_t i = 0; i < n; i++)
         into->at[into->n++] = (struct rw_known_setting){from[i].name, from[i].value, origin};
-    return into->at;
 }
 
-static bool load_topic(struct rw_restore *r, const struct rw_cold_state_topic *was)
+static void load_topic(struct rw_restore *r, const struct rw_cold_state_topic *was)
 {
     struct rw_saved_topic *t = &r->saved.topics[r->saved.n_topics++];
     *t = (struct rw_saved_topic){
         rw_arena_cstr(&r->arena, was->name), was->topic_id, was->replication_factor,
         was->n_partitions,
         .partitions = rw_restore_array(r, (size_t)was->n_partitions, sizeof(*t->partitions))};
-    for (int32_t i = 0; t->partitions && i < t->n_partitions; i++)
+    for (int32_t i = 0; i < t->n_partitions; i++)
         t->partitions[i] =
             (struct rw_saved_partition){was->partitions[i].start, .end = was->partitions[i].end};
-    return t->name && t->partitions &&
-           load_settings(r, was->configs, was->n_configs, RW_SETTING_IS_OWN, &t->settings);
+    load_settings(r, was->configs, was->n_configs, RW_SETTING_IS_OWN, &t->settings);
 }
 
-static bool load_group(struct rw_restore *r, const struct rw_cold_state_group *was)
+static void load_group(struct rw_restore *r, const struct rw_cold_state_group *was)
 {
     struct rw_saved_cluster *s = &r->saved;
     const char *group = rw_arena_cstr(&r->arena, was->group_id);
     size_t topic = 0;
-    for (int32_t i = 0; group && i < was->n_offsets; i++) {
+    for (int32_t i = 0; i < was->n_offsets; i++) {
         const struct rw_cold_state_offset *o = &was->offsets[i];
         if (i == 0 || !rw_str_eq(o->topic, o[-1].topic))
             for (topic = 0; topic < s->n_topics && !rw_str_is(o->topic, s->topics[topic].name);)
                 topic++;
         const char *metadata = rw_arena_cstr(&r->arena, o->metadata);
-        if (o->metadata.n > 0 && !metadata)
-            return false;
         if (topic < s->n_topics && o->partition >= 0 &&
             o->partition < s->topics[topic].n_partitions && o->offset >= 0)
             s->positions[s->n_positions++] = (struct rw_saved_position){
                 group, false, topic, o->partition, o->offset, .metadata = metadata};
     }
-    return group;
 }
 
-static bool load_acls_and_quotas(struct rw_restore *r, const struct rw_cold_state *s)
+static void load_acls_and_quotas(struct rw_restore *r, const struct rw_cold_state *s)
 {
     struct rw_saved_access *to = &r->saved.access;
     to->acls = rw_restore_array(r, (size_t)s->n_acls, sizeof(*to->acls));
     to->quotas = rw_restore_array(r, (size_t)s->n_quotas, sizeof(*to->quotas));
-    for (int32_t i = 0; to->acls && i < s->n_acls; i++) {
+    for (int32_t i = 0; i < s->n_acls; i++) {
         const struct rw_cold_state_acl *a = &s->acls[i];
         to->acls[to->n_acls++] =
             (struct rw_acl){a->resource_type, a->pattern_type, a->operation, a->permission_type,
                             a->resource_name, a->principal,    a->host};
     }
-    for (int32_t i = 0; to->quotas && i < s->n_quotas; i++) {
+    for (int32_t i = 0; i < s->n_quotas; i++) {
         const struct rw_cold_state_quota *q = &s->quotas[i];
         struct rw_pair *whose = rw_restore_array(r, (size_t)q->n_entity, sizeof(*whose));
-        if (!whose)
-            return false;
         for (int32_t k = 0; k < q->n_entity; k++)
             whose[k] = (struct rw_pair){q->entity[k].entity_type, q->entity[k].entity_name};
         to->quotas[to->n_quotas++] = (struct rw_saved_quota){whose, q->n_entity, q->key, q->value};
     }
-    return to->acls && to->quotas;
 }
 
-static int load_saved(struct rw_restore *r)
+static void load_saved(struct rw_restore *r)
 {
     const struct rw_cold_state *s = &r->state.is;
     char time[RW_TIME_SIZE];
@@ -87,15 +79,13 @@ static int load_saved(struct rw_restore *r)
     r->saved.time_ms = r->state.name.time_ms;
     r->saved.topics = rw_restore_array(r, (size_t)s->n_topics, sizeof(*r->saved.topics));
     r->saved.positions = rw_restore_array(r, n_positions, sizeof(*r->saved.positions));
-    bool fine =
-        r->saved.topics && r->saved.positions && load_acls_and_quotas(r, s) &&
-        load_settings(r, s->defaults, s->n_defaults, RW_SETTING_IS_TOLD, &r->saved.defaults);
-    for (int32_t i = 0; fine && i < s->n_topics; i++)
+    load_acls_and_quotas(r, s);
+    load_settings(r, s->defaults, s->n_defaults, RW_SETTING_IS_TOLD, &r->saved.defaults);
+    for (int32_t i = 0; i < s->n_topics; i++)
         if (r->args.n_topics == 0 || rw_restore_names(&r->args, s->topics[i].name))
-            fine = load_topic(r, &s->topics[i]);
-    for (int32_t i = 0; fine && i < s->n_groups; i++)
-        fine = load_group(r, &s->groups[i]);
-    return fine ? RW_OK : rw_restore_no_memory(r);
+            load_topic(r, &s->topics[i]);
+    for (int32_t i = 0; i < s->n_groups; i++)
+        load_group(r, &s->groups[i]);
 }
 
 static int ask_for_lives(struct rw_restore *r)
@@ -182,8 +172,10 @@ int rw_restore_load_bucket(struct rw_restore *r, const char *from)
     if (lacks_origin || r->lives.n == 0)
         return rw_bucket_fail_without_state(r->caller->admin, &r->lives, &r->arena);
     rc = from ? load_named(r, from) : load_latest(r);
-    rc = rc ? rc : load_saved(r);
-    return rc ? rc : check_topics(r);
+    if (rc)
+        return rc;
+    load_saved(r);
+    return check_topics(r);
 }
 
 /* ---- beside a generation ---- */
@@ -217,7 +209,9 @@ static int load_related(struct rw_restore *r, struct rw_uuid of_backup)
                       "a later cluster has written to the bucket, and its records are left out; "
                       "unless that was a drill, see rollway cold restore --list");
     const int rc = rw_bucket_state_load(r->caller->admin, life->newest.life, &r->arena, &r->state);
-    return rc ? rc : load_saved(r);
+    if (!rc)
+        load_saved(r);
+    return rc;
 }
 
 int rw_restore_load_newer(struct rw_restore *r)
@@ -229,8 +223,6 @@ int rw_restore_load_newer(struct rw_restore *r)
         (own && rw_uuid_eq(own->id, life->id)))
         return RW_OK;
     struct rw_restore *newer = r->newer = rw_arena_alloc(&r->arena, sizeof(*newer));
-    if (!newer)
-        return rw_restore_no_memory(r);
     *newer = (struct rw_restore){r->caller,
                                  r->args,
                                  .audit_topic = r->audit_topic,

@@ -6,6 +6,7 @@
 #include "backup/piece_reader.h"
 #include "backup/restore/history.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "config/config.h"
 #include "meta/alerts.h"
 #include "meta/group_configs.h"
@@ -28,28 +29,27 @@ int rw_generation_source_read(struct rw_generation_source *s)
     return is_of_cluster(log) ? rw_generation_read_metadata(&s->generation, &s->meta) : RW_E_INVAL;
 }
 
-/* ---- settings; here and below, false means that there is no memory ---- */
+/* ---- settings ---- */
 
 /* The backup of an Apache Kafka may have keys that Rollway would refuse. */
-static bool load_own(struct rw_restore *r, enum rw_config_scope scope, const struct rw_pair *own,
+static void load_own(struct rw_restore *r, enum rw_config_scope scope, const struct rw_pair *own,
                      size_t n, struct rw_known_settings *into)
 {
     into->at = rw_restore_array(r, n, sizeof(*into->at));
-    for (size_t i = 0; into->at && i < n; i++)
+    for (size_t i = 0; i < n; i++)
         if (scope != RW_SCOPE_TOPIC || rw_config_find(scope, own[i].name))
             into->at[into->n++] =
                 (struct rw_known_setting){own[i].name, own[i].value, RW_SETTING_IS_OWN};
-    return into->at;
 }
 
-static bool load_defaults(struct rw_restore *r)
+static void load_defaults(struct rw_restore *r)
 {
     const struct rw_backup *m = &r->source->generation.manifest;
     struct rw_known_settings *into = &r->saved.defaults;
     size_t n = 0;
     const struct rw_config_key *keys = rw_config_table(&n);
     into->at = rw_restore_array(r, n, sizeof(*into->at));
-    for (size_t i = 0; into->at && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         const struct rw_str key = rw_str(keys[i].name);
         if (keys[i].scope != RW_SCOPE_TOPIC)
             continue;
@@ -60,31 +60,29 @@ static bool load_defaults(struct rw_restore *r)
             into->at[into->n++] = (struct rw_known_setting){
                 key, rw_str(value), told ? RW_SETTING_IS_TOLD : RW_SETTING_IS_BUILT_IN};
     }
-    return into->at;
 }
 
-static bool load_resource(struct rw_restore *r, struct rw_resource of, const struct rw_pair *own,
+static void load_resource(struct rw_restore *r, struct rw_resource of, const struct rw_pair *own,
                           size_t n)
 {
     struct rw_saved_resource *to = &r->saved.access.resources[r->saved.access.n_resources++];
     *to = (struct rw_saved_resource){of.type, .name = of.name};
-    return load_own(r, of.type == RW_RESOURCE_GROUP ? RW_SCOPE_GROUP : RW_SCOPE_BROKER, own, n,
-                    &to->settings);
+    load_own(r, of.type == RW_RESOURCE_GROUP ? RW_SCOPE_GROUP : RW_SCOPE_BROKER, own, n,
+             &to->settings);
 }
 
-static bool load_resources(struct rw_restore *r)
+static void load_resources(struct rw_restore *r)
 {
     const struct rw_meta *meta = &r->source->meta;
     const struct rw_meta_broker_configs *all = rw_meta_broker_configs(meta, RW_META_ALL_BROKERS);
     const struct rw_meta_group_configs *g;
     struct rw_saved_access *a = &r->saved.access;
     a->resources = rw_restore_array(r, meta->group_configs.n + 1, sizeof(*a->resources));
-    bool fine =
-        a->resources && (!all || load_resource(r, RW_OF_ALL_BROKERS, all->configs, all->n_configs));
-    for (size_t at = 0; fine && (g = rw_map_next(&meta->group_configs, &at));)
-        fine = load_resource(r, (struct rw_resource){RW_RESOURCE_GROUP, g->group}, g->configs,
-                             g->n_configs);
-    return fine;
+    if (all)
+        load_resource(r, RW_OF_ALL_BROKERS, all->configs, all->n_configs);
+    for (size_t at = 0; (g = rw_map_next(&meta->group_configs, &at));)
+        load_resource(r, (struct rw_resource){RW_RESOURCE_GROUP, g->group}, g->configs,
+                      g->n_configs);
 }
 
 /* ---- topics ---- */
@@ -111,14 +109,14 @@ static int32_t replicas_of(const struct rw_backup *manifest, const char *topic)
     return rest.n > 0 ? (int32_t)strtol(rest.p, NULL, 10) : -1;
 }
 
-static bool load_topic(struct rw_restore *r, const struct rw_meta_topic *was)
+static void load_topic(struct rw_restore *r, const struct rw_meta_topic *was)
 {
     const struct rw_backup *manifest = &r->source->generation.manifest;
     struct rw_saved_topic *t = &r->saved.topics[r->saved.n_topics++];
     *t = (struct rw_saved_topic){
         was->name, was->id, replicas_of(manifest, was->name), was->n_partitions,
         .partitions = rw_restore_array(r, (size_t)was->n_partitions, sizeof(*t->partitions))};
-    for (int32_t i = 0; t->partitions && i < t->n_partitions; i++) {
+    for (int32_t i = 0; i < t->n_partitions; i++) {
         const struct rw_backup_log *log = find_log(manifest, t->name, i);
         const struct rw_backup_log *later = find_log(&r->source->later_ends, t->name, i);
         struct rw_saved_partition *p = &t->partitions[i];
@@ -129,50 +127,47 @@ static bool load_topic(struct rw_restore *r, const struct rw_meta_topic *was)
             rw_floors((struct rw_history){.end = p->end, .later_end = later ? later->end : 0})
                 .offset;
     }
-    return t->partitions && load_own(r, RW_SCOPE_TOPIC, was->configs, was->n_configs, &t->settings);
+    load_own(r, RW_SCOPE_TOPIC, was->configs, was->n_configs, &t->settings);
 }
 
 /* They are sorted by name. */
-static bool load_topics(struct rw_restore *r)
+static void load_topics(struct rw_restore *r)
 {
     size_t n = 0;
     struct rw_meta_topic **all = rw_meta_topics(&r->source->meta, &r->arena, &n);
     r->saved.topics = rw_restore_array(r, n, sizeof(*r->saved.topics));
-    bool fine = r->saved.topics && (n == 0 || all);
-    for (size_t i = 0; fine && i < n; i++)
-        fine = !is_wanted(&r->args, all[i]->name) || load_topic(r, all[i]);
-    return fine;
+    for (size_t i = 0; i < n; i++)
+        if (is_wanted(&r->args, all[i]->name))
+            load_topic(r, all[i]);
 }
 
 /* ---- ACLs and quotas ---- */
 
-static bool load_quota(struct rw_restore *r, const struct rw_client_quota_record *q)
+static void load_quota(struct rw_restore *r, const struct rw_client_quota_record *q)
 {
     struct rw_pair *whose = rw_restore_array(r, (size_t)q->n_entity, sizeof(*whose));
-    for (int32_t i = 0; whose && i < q->n_entity; i++)
+    for (int32_t i = 0; i < q->n_entity; i++)
         whose[i] = (struct rw_pair){q->entity[i].entity_type, q->entity[i].entity_name};
     r->saved.access.quotas[r->saved.access.n_quotas++] =
         (struct rw_saved_quota){whose, q->n_entity, q->key, q->value};
-    return whose;
 }
 
-static bool load_acls_and_quotas(struct rw_restore *r)
+static void load_acls_and_quotas(struct rw_restore *r)
 {
     struct rw_saved_access *to = &r->saved.access;
     struct rw_meta_records list = {.arena = &r->arena};
-    bool fine = rw_meta_snapshot_security(&r->source->meta, &list) == RW_OK &&
-                (to->acls = rw_restore_array(r, list.n, sizeof(*to->acls))) &&
-                (to->quotas = rw_restore_array(r, list.n, sizeof(*to->quotas)));
-    for (size_t i = 0; fine && i < list.n; i++) {
+    rw_assert_allocated(rw_meta_snapshot_security(&r->source->meta, &list));
+    to->acls = rw_restore_array(r, list.n, sizeof(*to->acls));
+    to->quotas = rw_restore_array(r, list.n, sizeof(*to->quotas));
+    for (size_t i = 0; i < list.n; i++) {
         const struct rw_access_control_entry_record *a = list.items[i].m;
         if (list.items[i].type == RW_CLIENT_QUOTA_RECORD)
-            fine = load_quota(r, list.items[i].m);
+            load_quota(r, list.items[i].m);
         else if (list.items[i].type == RW_ACCESS_CONTROL_ENTRY_RECORD)
             to->acls[to->n_acls++] =
                 (struct rw_acl){a->resource_type, a->pattern_type, a->operation, a->permission_type,
                                 a->resource_name, a->principal,    a->host};
     }
-    return fine;
 }
 
 int rw_restore_load_generation(struct rw_restore *r, const struct rw_generation_source *s)
@@ -183,11 +178,14 @@ int rw_restore_load_generation(struct rw_restore *r, const struct rw_generation_
     r->saved = (struct rw_saved_cluster){
         RW_RECORDS_ARE_COPIED, s->generation.name.id, s->generation.name.made_ms,
         .has_alert_rules = wants_all && find_log(&s->generation.manifest, RW_ALERTS_TOPIC, 0)};
-    if (!load_topics(r) || !load_defaults(r) ||
-        (wants_all && (!load_resources(r) || !load_acls_and_quotas(r))))
-        return rw_restore_no_memory(r);
-    int rc = rw_restore_list_users(r, &s->users, &r->saved.access);
-    rc = rc ? rc : rw_restore_survey_brokers(r);
+    load_topics(r);
+    load_defaults(r);
+    if (wants_all) {
+        load_resources(r);
+        load_acls_and_quotas(r);
+    }
+    rw_restore_list_users(r, &s->users, &r->saved.access);
+    int rc = rw_restore_survey_brokers(r);
     rc = rc ? rc : rw_restore_load_schemas(r);
     return rc || r->args.no_groups || r->args.suffix ? rc : rw_restore_load_positions(r);
 }

@@ -168,13 +168,11 @@ static void warn_of_topic(const struct rw_restore *r, const struct rw_saved_topi
                   t->name, h->all.at[last].id, h->path, t->name);
 }
 
-int rw_history_warn_of_recreated(struct rw_restore *r)
+void rw_history_warn_of_recreated(struct rw_restore *r)
 {
     const struct rw_backup_history *h = r->source->history;
     bool *is_found = rw_restore_array(r, r->saved.n_topics, sizeof(*is_found));
     size_t n_found = 0;
-    if (!is_found)
-        return rw_restore_no_memory(r);
     for (size_t later = r->source->index, index; later > 0; later = index) {
         const size_t age = r->source->index - later, step = age < RECENT_GENERATIONS ? 1 : age;
         struct rw_loaded_generation g;
@@ -196,5 +194,4 @@ int rw_history_warn_of_recreated(struct rw_restore *r)
             r->caller->admin,
             "warning: %zu more topics were recreated; to check a topic, name it and give --dry",
             n_found - WARNINGS_MAX);
-    return RW_OK;
 }

@@ -31,4 +31,4 @@ RW_MUST int rw_history_of_unfinished(struct rw_restore *r, const struct rw_backu
 
 /* Warns of the saved topics that clients had recreated, if a generation has the deleted topic. It
  * reads O(log n) manifests, so it may miss a topic that existed briefly and long ago. */
-RW_MUST int rw_history_warn_of_recreated(struct rw_restore *r);
+void rw_history_warn_of_recreated(struct rw_restore *r);

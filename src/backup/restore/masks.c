@@ -62,14 +62,10 @@ static int find_masks(struct rw_restore *r, const char *topic, struct rw_masks *
     struct rw_buf texts[2] = {0};
     struct rw_err err = {0};
     int rc = add_settings(r, topic, texts);
-    if (!rc && origin.n > 0 && strcmp(topic + origin.n, RW_DLQ_SUFFIX) == 0) {
-        const char *name = rw_arena_cstr(&r->arena, origin);
-        rc = name ? add_settings(r, name, texts) : rw_restore_no_memory(r);
-    }
+    if (!rc && origin.n > 0 && strcmp(topic + origin.n, RW_DLQ_SUFFIX) == 0)
+        rc = add_settings(r, rw_arena_cstr(&r->arena, origin), texts);
     const struct rw_str fields = rw_str(rw_buf_cstr(&texts[0]));
     const struct rw_str patterns = rw_str(rw_buf_cstr(&texts[1]));
-    if (texts[0].failed || texts[1].failed)
-        rc = rw_restore_no_memory(r);
     if (!rc && (fields.n > 0 || patterns.n > 0) &&
         (rc = rw_masks_new(fields, patterns, ret_masks, &err)))
         rw_client_fail(rw_restore_err(r), rc, "the masks of %s: %s", topic,
@@ -116,7 +112,7 @@ int rw_restore_masking_open(struct rw_restore *r, const char *topic, struct rw_r
     rc = rw_schema_set_put(&all, &m->schemas);
     m->schemas.highest_id = all.highest_id;
     rw_schema_set_deinit(&all);
-    return rc ? rw_restore_no_memory(r) : RW_OK;
+    return rc ? rw_client_no_memory(rw_restore_err(r)) : RW_OK;
 }
 
 void rw_restore_masking_share(const struct rw_restore_masking *of, struct rw_restore_masking *m)

@@ -55,7 +55,7 @@ static int note_withheld(struct filling *f, struct rw_record record)
     const int rc = rw_mask_record(&f->masking.masker, &record);
     if (rc == RW_E_RECORD)
         rw_buf_add_be64(&p->withheld, (uint64_t)record.offset);
-    return rc == RW_E_NOMEM || p->withheld.failed ? rw_restore_no_memory(f->restore) : RW_OK;
+    return rc == RW_E_NOMEM ? rw_client_no_memory(rw_restore_err(f->restore)) : RW_OK;
 }
 
 static int64_t within_backup(const struct partition *p, int64_t offset)
@@ -112,8 +112,6 @@ static int check_untouched(struct filling *f)
     struct rw_restore *r = f->restore;
     const struct rw_planned_topic *t = &r->plan.topics[f->topic];
     int64_t *ends = rw_restore_array(r, (size_t)t->was->n_partitions, sizeof(*ends));
-    if (!ends)
-        return rw_restore_no_memory(r);
     const int rc = rw_restore_list_offsets(r, f->there, t->was->n_partitions, t->is->starts, ends);
     for (int32_t i = 0; !rc && i < t->was->n_partitions; i++)
         if (ends[i] > t->is->ends[i] && t->is->ends[i] < t->was->partitions[i].end)
@@ -125,8 +123,6 @@ static int check_ends(struct filling *f, bool has_new_metadata)
 {
     struct rw_offset_lookup *ends = rw_arena_array(&f->scratch, (size_t)f->n, sizeof(*ends));
     bool has_moved = false;
-    if (!ends)
-        return rw_restore_no_memory(f->restore);
     for (int32_t i = 0; i < f->n; i++)
         ends[i] = (struct rw_offset_lookup){f->there, f->partitions[i].index, -1};
     int rc = rw_look_up_offsets(f->admin->cluster, ends, f->n, RW_OFFSET_LATEST, false, false,
@@ -209,8 +205,6 @@ static int trim_starts(struct filling *f, struct partition *first)
     struct rw_admin_partition *rows = rw_arena_array(&f->scratch, (size_t)f->n, sizeof(*rows));
     const struct rw_client_err *err = f->admin->err;
     int32_t n = 0;
-    if (!rows)
-        return rw_restore_no_memory(f->restore);
     f->current = first;
     for (const struct partition *p = first; p < f->partitions + f->n; p++)
         if (p->start > 0 && p->out.leader == first->out.leader)
@@ -253,8 +247,7 @@ static int fill_partitions(struct filling *f)
 {
     struct rw_restore *r = f->restore;
     int rc;
-    if (!(f->current = f->partitions = rw_restore_array(r, (size_t)f->n, sizeof(*f->partitions))))
-        return rw_restore_no_memory(r);
+    f->current = f->partitions = rw_restore_array(r, (size_t)f->n, sizeof(*f->partitions));
     for (int32_t i = 0, index = f->task->first; i < f->n; i++, index++)
         f->partitions[i] = (struct partition){index, &r->saved.topics[f->topic].partitions[index],
                                               .end = &r->present.topics[f->topic].ends[index]};

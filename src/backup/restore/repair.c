@@ -19,12 +19,12 @@ static bool is_wanted(const struct rw_restore *r, const struct rw_meta_topic *sa
     return r->args.n_topics == 0 || rw_restore_names(&r->args, rw_str(saved->name));
 }
 
-static int add_damaged(struct rw_restore *r, int32_t broker,
-                       const struct rw_describe_log_dirs_response_topic *t)
+static void add_damaged(struct rw_restore *r, int32_t broker,
+                        const struct rw_describe_log_dirs_response_topic *t)
 {
     const struct rw_meta_topic *saved = rw_meta_topic(&r->source->meta, t->name);
     if (r->args.n_topics > 0 && !rw_restore_names(&r->args, t->name))
-        return RW_OK;
+        return;
     for (int32_t i = 0; i < t->n_partitions; i++) {
         if (t->partitions[i].is_damaged && !saved && r->args.only_repairs)
             rw_restore_fault(r->caller, NULL,
@@ -33,13 +33,10 @@ static int add_damaged(struct rw_restore *r, int32_t broker,
         if (!t->partitions[i].is_damaged || !saved)
             continue;
         struct rw_damaged_replica *d = rw_arena_alloc(&r->arena, sizeof(*d));
-        if (!d)
-            return rw_restore_no_memory(r);
         *d = (struct rw_damaged_replica){r->present.damaged, saved->name, saved->id,
                                          t->partitions[i].partition_index, broker};
         r->present.damaged = d;
     }
-    return RW_OK;
 }
 
 /* All else can be restored without this broker's answer. */
@@ -58,7 +55,7 @@ static int survey_broker(struct rw_restore *r, int32_t broker, struct rw_arena *
     }
     for (int32_t i = 0; !rc && i < m->n_results; i++)
         for (int32_t k = 0; !rc && k < m->results[i].n_topics; k++)
-            rc = add_damaged(r, broker, &m->results[i].topics[k]);
+            add_damaged(r, broker, &m->results[i].topics[k]);
     return rc;
 }
 
@@ -120,8 +117,7 @@ static int read_stored(struct offering *o, int64_t offset)
 {
     int rc = 1;
     seek(o, offset);
-    while (!o->batches.failed && o->batches.n < OFFER_BYTES &&
-           (rc = rw_piece_reader_next(&o->reader)) == 1) {
+    while (o->batches.n < OFFER_BYTES && (rc = rw_piece_reader_next(&o->reader)) == 1) {
         rw_buf_add(&o->batches, o->reader.bytes.p, o->reader.bytes.n);
         o->below = rw_batch_last_offset(&o->reader.batch) + 1;
     }
@@ -159,9 +155,9 @@ static struct rw_slice read_batches(struct offering *o, int64_t offset)
         return (struct rw_slice){0};
     const int rc = rw_uuid_eq(o->topic_id, o->replica->saved_id) ? read_stored(o, offset)
                                                                  : make_as_restored(o, offset);
-    if (rc >= 0 && !o->batches.failed)
+    if (rc >= 0)
         return rw_slice(o->batches.p, o->batches.n);
-    o->unreadable = rc < 0 ? rc : RW_E_NOMEM;
+    o->unreadable = rc;
     return (struct rw_slice){0};
 }
 
@@ -256,8 +252,6 @@ static int repair(struct offering *o)
 int rw_restore_repair(struct rw_restore *r, const struct rw_damaged_replica *d)
 {
     const char *name = rw_arena_printf(&r->arena, "%s-%" PRId32, d->topic, d->partition);
-    if (!name)
-        return rw_restore_no_memory(r);
     struct offering o = {r, d, rw_backup_find(&r->source->generation.manifest, name),
                          .topic_id = fitting_id(r, d)};
     const int rc = repair(&o);

@@ -77,7 +77,7 @@ static int choose_copy(struct rw_restore *r, const struct rw_present_topic *name
                                "%s already has %d copies named %s." RW_RECREATED "*",
                                namesake->name, RW_RECREATED_COPIES_MAX, namesake->name);
     *ret_copy = (struct rw_present_topic){.name = rw_arena_cstr(&r->arena, rw_str(name))};
-    return ret_copy->name ? RW_OK : rw_restore_no_memory(r);
+    return RW_OK;
 }
 
 /* ---- permissions ---- */
@@ -140,13 +140,13 @@ static int create_copy(struct rw_restore *r, const struct rw_present_topic *name
     if (is_dry && !r->args.no_acls) /* the cluster will have these by then */
         copy.saved.access = (struct rw_saved_access){.acls = r->saved.access.acls,
                                                      .n_acls = r->saved.access.n_acls};
-    int rc = was.partitions ? rw_restore_survey_topics(&copy) : rw_restore_no_memory(r);
+    int rc = rw_restore_survey_topics(&copy);
     if (!rc && copy.present.topics->exists)
         rc = rw_admin_refuse(r->caller->admin, RW_E_EXISTS, "run the command again",
                              "%s was created meanwhile", name);
     rc = rc ? rc : rw_restore_survey_access(&copy);
-    if (!rc && rw_restore_plan(&copy.saved, &copy.present, &copy.args, &copy.arena, &copy.plan))
-        rc = rw_restore_no_memory(r);
+    if (!rc)
+        rw_restore_plan(&copy.saved, &copy.present, &copy.args, &copy.arena, &copy.plan);
     for (size_t i = 0; !rc && i < copy.plan.warnings.n; i++)
         rw_admin_tell(r->caller->admin, "%s", copy.plan.warnings.at[i]);
     for (size_t i = 0; !rc && !is_dry && i < copy.plan.n_actions; i++)
@@ -240,21 +240,19 @@ static bool has_warned(const struct rw_restore *r, const char *text)
 }
 
 /* The namesake may have been altered, or even created, since the plan was made. */
-static int adopt_settings(struct rw_restore *r, struct rw_action *creation,
-                          struct rw_known_settings final)
+static void adopt_settings(struct rw_restore *r, struct rw_action *creation,
+                           struct rw_known_settings final)
 {
     struct rw_planned_topic *t = &r->plan.topics[creation->topic];
     struct rw_present_topic *is = &r->present.topics[creation->topic];
     struct rw_restore_warnings warnings;
     is->settings = final;
     rw_restore_mark_replaced(t->was, is);
-    if (rw_restore_plan_settings(&r->saved, &r->present, &r->args, &r->arena, t, &warnings))
-        return rw_restore_no_memory(r);
+    rw_restore_plan_settings(&r->saved, &r->present, &r->args, &r->arena, t, &warnings);
     for (size_t i = 0; i < warnings.n; i++)
         if (!has_warned(r, warnings.at[i]))
             rw_admin_tell(r->caller->admin, "%s", warnings.at[i]);
     creation->settings = t->gets;
-    return RW_OK;
 }
 
 /* A broker that does not respond learns of the deletion before it leads anything. */
@@ -324,7 +322,8 @@ static int remove_namesake(struct rw_restore *r, struct rw_action *creation,
     rc = rc ? rc : rw_restore_preserve_records(a, namesake, &copy);
     rc = rc ? rc : check_unchanged(r, &copy, &now);
     rc = rc ? rc : check_unchanged(r, namesake, &now);
-    rc = rc ? rc : adopt_settings(r, creation, now.settings);
+    if (!rc)
+        adopt_settings(r, creation, now.settings);
     rc = rc ? rc : delete_topic(r, namesake);
     if (rc)
         rw_admin_tell(
@@ -393,8 +392,6 @@ static int release_copy(struct rw_restore *r, const char *topic,
     const int32_t n = copy->n_partitions;
     int64_t *ends = rw_restore_array(r, 2 * (size_t)n, sizeof(*ends));
     bool is_empty = n > 0;
-    if (!ends)
-        return rw_restore_no_memory(r);
     int rc = rw_restore_list_offsets(r, rw_restore_find_topic(r, copy->name), n, ends + n, ends);
     if (rc)
         return rc;

@@ -7,8 +7,7 @@ static int make_plan(struct rw_restore *r)
     const int rc = rw_restore_survey_defaults(r);
     if (rc)
         return rc;
-    if (rw_restore_plan(&r->saved, &r->present, &r->args, &r->arena, &r->plan))
-        return rw_restore_no_memory(r);
+    rw_restore_plan(&r->saved, &r->present, &r->args, &r->arena, &r->plan);
     return r->plan.refusal.code ? rw_admin_refuse(r->caller->admin, r->plan.refusal.code,
                                                   r->plan.refusal.hint, "%s", r->plan.refusal.text)
                                 : RW_OK;
@@ -39,8 +38,7 @@ int rw_restore_prepare(struct rw_restore *r)
     rc = rc || !r->source ? rc : rw_restore_load_newer(r);
     if (rc || !r->newer)
         return rc;
-    if (rw_restore_join(&r->saved, &r->newer->saved, &r->arena, &of_joining))
-        return rw_restore_no_memory(r);
+    rw_restore_join(&r->saved, &r->newer->saved, &r->arena, &of_joining);
     tell_all(r, of_joining);
     rc = make_plan(r); /* its topics now know their successors */
     rc = rc ? rc : prepare_one(r->newer);

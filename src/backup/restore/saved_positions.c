@@ -10,6 +10,7 @@
 #include "base/bisect.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 
 enum { OFFSET_KEY_LAST = 1, QUEUE_POSITION = 1001, QUEUE_PAGE = 1002 };
 
@@ -26,29 +27,25 @@ static bool has_key(const void *item, const void *key)
     return a.n == b->n && memcmp(a.p, b->p, a.n) == 0;
 }
 
-static int see_record(struct rw_map *last, const struct rw_record *record, bool is_queue)
+static void see_record(struct rw_map *last, const struct rw_record *record, bool is_queue)
 {
     const struct rw_slice key = record->key, value = record->value;
     const int type = key.p && key.n >= 2 ? rw_load_be16(key.p) : -1;
     if (is_queue ? type != QUEUE_POSITION && type != QUEUE_PAGE
                  : type < 0 || type > OFFSET_KEY_LAST)
-        return RW_OK;
+        return;
     const uint64_t hash = rw_hash(key.p, key.n);
     struct entry *replaced = rw_map_get(last, hash, has_key, &key);
     if (replaced)
         rw_map_remove(last, hash, replaced);
     rw_free(replaced);
     if (!value.p)
-        return RW_OK;
+        return;
     struct entry *e = rw_alloc(sizeof(*e) + key.n + value.n);
-    if (!e || rw_map_put(last, hash, e)) {
-        rw_free(e);
-        return RW_E_NOMEM;
-    }
+    rw_assert_allocated(rw_map_put(last, hash, e));
     *e = (struct entry){{memcpy(e + 1, key.p, key.n), key.n},
                         {memcpy((char *)(e + 1) + key.n, value.p, value.n), value.n},
                         is_queue};
-    return RW_OK;
 }
 
 static int read_log(const struct rw_generation_source *from, const struct rw_backup_log *log,
@@ -59,8 +56,8 @@ static int read_log(const struct rw_generation_source *from, const struct rw_bac
     if (!is_queue && !rw_text_begins(rw_str(log->name), "__consumer_offsets-"))
         return RW_OK;
     int rc = rw_record_reader_open(&reader, &from->generation, log, 0);
-    while (!rc && (rc = rw_record_reader_next(&reader)) == 1)
-        rc = see_record(last, &reader.record, is_queue);
+    while (rc >= 0 && (rc = rw_record_reader_next(&reader)) == 1)
+        see_record(last, &reader.record, is_queue);
     rw_record_reader_close(&reader);
     return rc;
 }
@@ -100,7 +97,7 @@ static int decode_commit(struct rw_restore *r, const struct rw_generation_source
                                       key.partition,
                                       value.offset,
                                       .metadata = rw_arena_cstr(&r->arena, value.metadata)};
-    return ret->metadata ? RW_OK : RW_E_NOMEM;
+    return RW_OK;
 }
 
 static int decode_queue(struct rw_restore *r, const struct rw_generation_source *from,
@@ -132,8 +129,8 @@ static int add_position(struct rw_restore *r, const struct rw_generation_source 
     if (rc || p->topic == SIZE_MAX || generations[p->topic] != from->index || p->offset < 0 ||
         p->partition < 0 || p->partition >= r->saved.topics[p->topic].n_partitions)
         return rc;
-    r->saved.n_positions += p->group != NULL;
-    return p->group ? RW_OK : RW_E_NOMEM;
+    r->saved.n_positions++;
+    return RW_OK;
 }
 
 static int by_group(const struct rw_saved_position *a, const struct rw_saved_position *b)
@@ -179,10 +176,9 @@ static int load_from(struct rw_restore *r, const struct rw_generation_source *fr
     for (size_t i = 0; !rc && i < m->n; i++)
         rc = read_log(from, &m->logs[i], &last);
     struct rw_saved_position *all = rw_restore_array(r, s->n_positions + last.n, sizeof(*all));
-    if (all && s->n_positions > 0)
+    if (s->n_positions > 0)
         memcpy(all, s->positions, s->n_positions * sizeof(*all));
     s->positions = all;
-    rc = rc || all ? rc : RW_E_NOMEM;
     for (size_t at = 0; (e = rw_map_next(&last, &at));) {
         rc = rc ? rc : add_position(r, from, e, generations);
         rw_free(e);
@@ -205,8 +201,6 @@ int rw_restore_load_positions(struct rw_restore *r)
     const struct rw_generation_source *s = r->source;
     size_t *generations = rw_restore_array(r, r->saved.n_topics, sizeof(*generations));
     bool *is_needed = rw_restore_array(r, s->index + 1, sizeof(*is_needed));
-    if (!generations || !is_needed)
-        return rw_restore_no_memory(r);
     for (size_t i = 0; i < r->saved.n_topics; i++) {
         const char *topic = r->saved.topics[i].name;
         const size_t index = rw_history_is_carried_over(&s->generation.manifest, topic)

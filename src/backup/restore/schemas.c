@@ -59,7 +59,8 @@ static int choose_for_topics(struct rw_restore *r)
 {
     struct rw_schema_choice choice = {0};
     const bool has_ids = r->schemas.n_versions + r->schemas.n_erased > 0;
-    int rc = rw_schema_choice_begin(&choice, &r->schemas) ? rw_restore_no_memory(r) : RW_OK;
+    int rc = rw_schema_choice_begin(&choice, &r->schemas) ? rw_client_no_memory(rw_restore_err(r))
+                                                          : RW_OK;
     for (size_t i = 0; !rc && i < r->saved.n_topics; i++) {
         const struct rw_saved_topic *t = &r->saved.topics[i];
         rw_schema_choice_add_topic(&choice, t->name);

@@ -27,14 +27,12 @@ static int ask_broker(struct rw_admin *a, struct rw_uuid life, struct rw_arena *
     }
 }
 
-static int take_lives(struct rw_admin *a, const struct rw_describe_cluster_response *m,
-                      struct rw_arena *arena, struct rw_bucket_lives *ret_lives)
+static void take_lives(const struct rw_describe_cluster_response *m, struct rw_arena *arena,
+                       struct rw_bucket_lives *ret_lives)
 {
     const size_t n = m->n_cold_states > 0 ? (size_t)m->n_cold_states : 0;
     struct rw_cold_state_name *names = rw_arena_array(arena, n + 1, sizeof(*names));
     struct rw_cold_life *at = rw_arena_array(arena, n + 1, sizeof(*at));
-    if (!names || !at)
-        return rw_client_no_memory(a->err);
     for (size_t i = 0; i < n; i++)
         names[i] = (struct rw_cold_state_name){m->cold_states[i].life,
                                                .time_ms = m->cold_states[i].time_ms};
@@ -42,7 +40,6 @@ static int take_lives(struct rw_admin *a, const struct rw_describe_cluster_respo
                                           rw_cold_lives(names, n, m->cold_life, at),
                                           {m->cold_restored_ms, m->cold_taken_over_ms},
                                           m->cold_life};
-    return RW_OK;
 }
 
 int rw_bucket_lives_ask(struct rw_admin *a, struct rw_arena *arena,
@@ -50,7 +47,9 @@ int rw_bucket_lives_ask(struct rw_admin *a, struct rw_arena *arena,
 {
     void *response = NULL;
     const int rc = ask_broker(a, (struct rw_uuid){0}, arena, &response);
-    return rc ? rc : take_lives(a, response, arena, ret_lives);
+    if (!rc)
+        take_lives(response, arena, ret_lives);
+    return rc;
 }
 
 int rw_bucket_state_load(struct rw_admin *a, struct rw_uuid life, struct rw_arena *arena,

@@ -14,12 +14,7 @@ static inline struct rw_client_err *rw_restore_err(const struct rw_restore *r)
     return r->caller->admin->err;
 }
 
-static inline int rw_restore_no_memory(const struct rw_restore *r)
-{
-    return rw_client_no_memory(rw_restore_err(r));
-}
-
-/* Zeroed. NULL: no memory, also where n is 0. */
+/* Zeroed. */
 static inline void *rw_restore_array(struct rw_restore *r, size_t n, size_t size)
 {
     return rw_arena_array(&r->arena, n + 1, size);
@@ -54,8 +49,8 @@ RW_MUST int rw_restore_list_offsets(struct rw_restore *r, struct rw_topic *there
 RW_MUST int rw_restore_survey_defaults(struct rw_restore *r);
 RW_MUST int rw_restore_survey_access(struct rw_restore *r);
 RW_MUST int rw_restore_survey_users(struct rw_restore *r, struct rw_saved_access *into);
-RW_MUST int rw_restore_list_users(struct rw_restore *r, const struct rw_meta_records *list,
-                                  struct rw_saved_access *into);
+void rw_restore_list_users(struct rw_restore *r, const struct rw_meta_records *list,
+                           struct rw_saved_access *into);
 
 /* compare.c: the records of a partition from `start` to below `end`, or only the last saved one. */
 struct rw_compared_range {

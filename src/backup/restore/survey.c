@@ -17,7 +17,9 @@ static int survey_settings(struct rw_restore *r, struct rw_resource of,
 {
     const struct rw_describe_configs_response_resource *all = NULL;
     const int rc = rw_backup_describe_settings(r->caller->admin, RW_ANY_NODE, of, &r->arena, &all);
-    return rc || rw_source_known_settings(all, &r->arena, into) ? rc : rw_restore_no_memory(r);
+    if (!rc)
+        rw_source_known_settings(all, &r->arena, into);
+    return rc;
 }
 
 int rw_restore_survey_brokers(struct rw_restore *r)
@@ -35,7 +37,7 @@ int rw_restore_survey_brokers(struct rw_restore *r)
     r->present.has_cold_storage =
         rw_str_is(rw_settings_value(all, "remote.log.storage.system.enable"), "true");
     r->audit_topic = rw_arena_cstr(&r->arena, audit_topic);
-    return audit_topic.n > 0 && !r->audit_topic ? rw_restore_no_memory(r) : RW_OK;
+    return RW_OK;
 }
 
 /* A trial tells what a new topic would inherit, but not of Rollway's own keys. If it is refused, so
@@ -55,8 +57,7 @@ int rw_restore_survey_defaults(struct rw_restore *r)
         if (rc)
             return rc;
         const int32_t n = m->n_topics == 1 ? (int32_t)rw_max(m->topics->n_configs, 0) : 0;
-        if (!(into->at = rw_restore_array(r, (size_t)n, sizeof(*into->at))))
-            return rw_restore_no_memory(r);
+        into->at = rw_restore_array(r, (size_t)n, sizeof(*into->at));
         for (int32_t k = 0; k < n; k++)
             into->at[into->n++] = (struct rw_known_setting){
                 m->topics->configs[k].name, m->topics->configs[k].value,
@@ -128,23 +129,20 @@ static int survey_topic(struct rw_restore *r, size_t topic, const char *name)
 {
     const struct rw_saved_topic *was = &r->saved.topics[topic];
     struct rw_present_topic *is = &r->present.topics[topic];
-    const int rc = name ? rw_restore_describe_topic(r, name, is) : rw_restore_no_memory(r);
+    const int rc = rw_restore_describe_topic(r, name, is);
     is->name = name;
     is->starts = rw_restore_array(r, (size_t)was->n_partitions, sizeof(int64_t));
     is->ends = rw_restore_array(r, (size_t)was->n_partitions, sizeof(int64_t));
-    if (!is->starts || !is->ends)
-        return rw_restore_no_memory(r);
     struct rw_topic *there = rc || !is->exists ? NULL : rw_restore_find_topic(r, name);
     const bool compares =
         r->source && !r->args.only_repairs && is->n_partitions >= was->n_partitions;
     return there && compares ? survey_records(r, topic, there) : rc;
 }
 
-/* NULL: no memory. */
 static const char *name_beside_audit(struct rw_restore *r, const char *name)
 {
-    while (name && (rw_saved_topic(&r->saved, name) ||
-                    (r->source && rw_meta_topic(&r->source->meta, rw_str(name)))))
+    while (rw_saved_topic(&r->saved, name) ||
+           (r->source && rw_meta_topic(&r->source->meta, rw_str(name))))
         name = rw_arena_printf(&r->arena, "%s" RW_RESTORED_AUDIT_SUFFIX, name);
     return name;
 }
@@ -167,8 +165,6 @@ int rw_restore_survey_topics(struct rw_restore *r)
     r->plan.n_topics = 0;
     r->present.topics = rw_restore_array(r, r->saved.n_topics, sizeof(*r->present.topics));
     r->topics = rw_restore_array(r, r->saved.n_topics, sizeof(*r->topics));
-    if (!r->present.topics || !r->topics)
-        return rw_restore_no_memory(r);
     int rc = rw_cluster_refresh(cluster, NULL, -1, false, rw_restore_err(r));
     r->present.now_ms = rw_wall_ms(cluster->env->clock);
     r->present.n_brokers = cluster->n_nodes;
@@ -210,15 +206,13 @@ int rw_restore_list_offsets(struct rw_restore *r, struct rw_topic *there, int32_
 
 /* ---- access ---- */
 
-int rw_restore_list_users(struct rw_restore *r, const struct rw_meta_records *list,
-                          struct rw_saved_access *into)
+void rw_restore_list_users(struct rw_restore *r, const struct rw_meta_records *list,
+                           struct rw_saved_access *into)
 {
-    if (!(into->users = rw_restore_array(r, list->n, sizeof(*into->users))))
-        return rw_restore_no_memory(r);
+    into->users = rw_restore_array(r, list->n, sizeof(*into->users));
     for (size_t i = 0; i < list->n; i++)
         into->users[i] = *(const struct rw_user_scram_credential_record *)list->items[i].m;
     into->n_users = list->n;
-    return RW_OK;
 }
 
 int rw_restore_survey_users(struct rw_restore *r, struct rw_saved_access *into)
@@ -229,7 +223,9 @@ int rw_restore_survey_users(struct rw_restore *r, struct rw_saved_access *into)
     if (!rc && (rc = rw_backup_parse_users(rw_str(rw_buf_cstr(&lines)), &list)) != RW_OK)
         rw_client_fail(rw_restore_err(r), rc, "the cluster's users: %s", rw_code_text(rc));
     rw_buf_deinit(&lines);
-    return rc ? rc : rw_restore_list_users(r, &list, into);
+    if (!rc)
+        rw_restore_list_users(r, &list, into);
+    return rc;
 }
 
 int rw_restore_survey_access(struct rw_restore *r)
@@ -245,8 +241,7 @@ int rw_restore_survey_access(struct rw_restore *r)
     int rc = rw_source_describe(&cluster);
     r->present.hides_acls = cluster.outcomes[RW_STATE_ACLS] == RW_STATE_DENIED;
     *has = cluster.access;
-    if (!(has->resources = rw_restore_array(r, had->n_resources, sizeof(*has->resources))))
-        return rw_restore_no_memory(r);
+    has->resources = rw_restore_array(r, had->n_resources, sizeof(*has->resources));
     has->n_resources = had->n_resources;
     rc = rc || had->n_users == 0 ? rc : rw_restore_survey_users(r, has);
     for (size_t i = 0; !rc && i < had->n_resources; i++)

@@ -41,9 +41,8 @@ static enum verdict knock(struct rw_restore *r, const struct rw_cold_state_addre
     const char *host = rw_arena_cstr(&r->arena, a->host);
     struct rw_stream *stream = NULL;
     struct rw_err why = {0};
-    const int rc = host ? rw_dial(rw_restore_cluster(r)->dialer, host, (uint16_t)a->port,
-                                  CONNECT_US, &stream, &why)
-                        : RW_E_NOMEM;
+    const int rc =
+        rw_dial(rw_restore_cluster(r)->dialer, host, (uint16_t)a->port, CONNECT_US, &stream, &why);
     rw_stream_close(stream);
     /* The code is the same for a host that cannot be reached. */
     return rc == RW_OK ? ALIVE : rc == RW_E_REFUSED && strstr(why.text, "refused") ? GONE : UNKNOWN;
@@ -140,8 +139,7 @@ int rw_restore_take_over(struct rw_restore *r)
     if (r->lives.own.taken_over_ms < least_ms) {
         const int64_t ms = rw_max(rw_wall_ms(rw_restore_cluster(r)->env->clock), least_ms);
         const char *value = rw_arena_printf(&r->arena, "%" PRId64, ms);
-        rc = value ? set_key(r, RW_OF_ALL_BROKERS, RW_TAKEN_OVER_KEY, value)
-                   : rw_restore_no_memory(r);
+        rc = set_key(r, RW_OF_ALL_BROKERS, RW_TAKEN_OVER_KEY, value);
     }
     for (size_t i = 0; !rc && i < r->plan.n_topics; i++) {
         const struct rw_planned_topic *t = &r->plan.topics[i];

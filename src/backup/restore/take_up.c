@@ -37,22 +37,16 @@ static int settle_partition(struct rw_restore *r, size_t topic, const struct rw_
     return start > first ? rw_admin_trim(a, there, i, start, name, &r->arena) : RW_OK;
 }
 
-static int tell_refused(struct rw_restore *r, const struct rw_planned_topic *t)
+static void tell_refused(struct rw_restore *r, const struct rw_planned_topic *t)
 {
     const struct rw_str sources = rw_objects_sources(t->was, &r->arena);
-    const char *hint =
-        !sources.p
-            ? NULL
-            : rw_arena_printf(
-                  &r->arena,
-                  "to read the bucket's records, run: rollway topic create %s.bucket -p %" PRId32
-                  " --config remote.storage.enable=true --config " RW_SOURCE_KEY "=%.*s",
-                  t->is->name, t->was->n_partitions, sources.n, sources.p);
-    if (!hint)
-        return rw_restore_no_memory(r);
+    const char *hint = rw_arena_printf(
+        &r->arena,
+        "to read the bucket's records, run: rollway topic create %s.bucket -p %" PRId32
+        " --config remote.storage.enable=true --config " RW_SOURCE_KEY "=%.*s",
+        t->is->name, t->was->n_partitions, sources.n, sources.p);
     rw_restore_fault(r->caller, hint, "%s gets neither records nor committed offsets: %s",
                      t->is->name, t->why);
-    return RW_OK;
 }
 
 int rw_restore_take_up(struct rw_restore *r, size_t topic)
@@ -61,8 +55,10 @@ int rw_restore_take_up(struct rw_restore *r, size_t topic)
     const struct rw_saved_topic *was = &r->saved.topics[topic];
     struct rw_present_topic *is = &r->present.topics[topic];
     struct rw_topic *there = NULL;
-    if (r->plan.topics[topic].fate == RW_TOPIC_REFUSED)
-        return tell_refused(r, &r->plan.topics[topic]);
+    if (r->plan.topics[topic].fate == RW_TOPIC_REFUSED) {
+        tell_refused(r, &r->plan.topics[topic]);
+        return RW_OK;
+    }
     int rc = rw_admin_await_topic(a, is->name, was->n_partitions, RW_UNTIL_THE_DEADLINE, &there);
     rc = rc ? rc : rw_restore_list_offsets(r, there, was->n_partitions, is->starts, is->ends);
     for (int32_t i = 0; !rc && i < was->n_partitions; i++)
@@ -71,9 +67,7 @@ int rw_restore_take_up(struct rw_restore *r, size_t topic)
         return rc;
     const struct rw_pair starts = {RW_STR_LIT(RW_STARTS_KEY),
                                    rw_objects_starts(was, is->ends, &r->arena)};
-    return starts.value.p
-               ? rw_admin_alter_settings(a, RW_OF_TOPIC(is->name), &starts, 1, is->name, &r->arena)
-               : rw_restore_no_memory(r);
+    return rw_admin_alter_settings(a, RW_OF_TOPIC(is->name), &starts, 1, is->name, &r->arena);
 }
 
 /* A leader has this fault before it tells the end of a partition with a hole. */

@@ -48,7 +48,7 @@ static int append_highest_id(const struct rw_env *env, struct rw_log *log, int32
                                      .timestamp = rw_wall_ms(env->clock),
                                      .key = rw_slice(key.p, key.n),
                                      .value = rw_slice(value.p, value.n)};
-    int rc = key.failed || value.failed ? RW_E_NOMEM : rw_builder_add(&b, &record, NULL, 0);
+    int rc = rw_builder_add(&b, &record, NULL, 0);
     rc = rc ? rc : rw_builder_finish(&b, &batch);
     if (!rc) /* the bytes are the builder's own */
         rc = rw_log_append(log, (uint8_t *)(uintptr_t)batch.p, batch.n, &(struct rw_append_args){0},

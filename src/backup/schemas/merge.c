@@ -125,29 +125,25 @@ static bool goes_aside(struct planning *p, const struct rw_subject_version *ours
                                : was_erased && has_versions(subject);
 }
 
-/* Gives the place that a version of the source gets. False: no memory. */
-static bool displace(struct planning *p, struct rw_str *subject, int32_t *number)
+/* Gives the place that a version of the source gets. */
+static void displace(struct planning *p, struct rw_str *subject, int32_t *number)
 {
     const struct rw_subject_version *ours = version_in(&p->source, *subject, *number);
     if (!ours || !goes_aside(p, ours))
-        return true;
+        return;
     *number = ours->id->number;
     *subject = rw_str(rw_arena_printf(&p->arena, "%.*s.replaced", subject->n, subject->p));
-    return subject->p;
 }
 
-/* With its references displaced too; the caller releases it. NULL: no memory. */
+/* With its references displaced too; the caller releases it. */
 static struct rw_stored_schema *follow_displaced(struct planning *p, struct rw_stored_schema *s)
 {
     struct rw_schema_source moved = s->source;
     moved.references = rw_arena_array(&p->arena, moved.n_references + 1, sizeof(*moved.references));
-    for (size_t i = 0; moved.references && i < moved.n_references; i++) {
+    for (size_t i = 0; i < moved.n_references; i++) {
         moved.references[i] = s->source.references[i];
-        if (!displace(p, &moved.references[i].subject, &moved.references[i].version))
-            return NULL;
+        displace(p, &moved.references[i].subject, &moved.references[i].version);
     }
-    if (!moved.references)
-        return NULL;
     return rw_source_is_same(&moved, &s->source) ? rw_stored_schema_hold(s)
                                                  : rw_stored_schema_new(&moved);
 }
@@ -156,8 +152,7 @@ static int plan_place(struct planning *p, struct rw_schema_set_version v, bool h
 {
     struct rw_schema_merge *m = p->merge;
     const char *subject = v.subject.p;
-    if (!displace(p, &v.subject, &v.number))
-        return RW_E_NOMEM;
+    displace(p, &v.subject, &v.number);
     v.is_deleted |= v.subject.p != subject;
     const struct rw_subject_version *theirs = version_in(&p->target, v.subject, v.number);
     if (theirs && theirs->id->number != v.id) {
@@ -202,8 +197,6 @@ static int plan_version(struct planning *p, struct rw_schema_set_version v)
         return RW_OK;
     }
     struct rw_stored_schema *schema = follow_displaced(p, ours->schema);
-    if (!schema)
-        return RW_E_NOMEM;
     if (theirs && !means_the_same(p, ours->schema, theirs->schema))
         rc = is_alike(p, schema, &p->target, theirs->schema);
     const struct rw_uuid guid = v.schema->source.guid;
@@ -437,11 +430,9 @@ static int send_piece(struct rw_admin *a, const struct rw_schema_set *piece)
     struct rw_registry_reply reply;
     struct rw_buf body = {0};
     rw_schema_set_write(piece, &body);
-    const int rc = body.failed
-                       ? rw_client_no_memory(a->err)
-                       : rw_schemas_call(a, "POST", "/schemas/import",
-                                         (struct rw_str){(const char *)body.p, (int32_t)body.n},
-                                         &arena, &reply);
+    const int rc =
+        rw_schemas_call(a, "POST", "/schemas/import",
+                        (struct rw_str){(const char *)body.p, (int32_t)body.n}, &arena, &reply);
     rw_buf_deinit(&body);
     rw_arena_deinit(&arena);
     return rc;

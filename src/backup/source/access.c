@@ -24,8 +24,7 @@ int rw_source_ask_acls(struct rw_source *s)
                                     "the ACLs, which need Describe on the cluster");
     for (int32_t i = 0; i < m->n_resources; i++)
         n += (size_t)m->resources[i].n_acls;
-    if (!(into->acls = rw_arena_array(s->arena, n + 1, sizeof(*into->acls))))
-        return rw_client_no_memory(s->admin->err);
+    into->acls = rw_arena_array(s->arena, n + 1, sizeof(*into->acls));
     for (int32_t i = 0; i < m->n_resources; i++) {
         const struct rw_describe_acls_response_resource *of = &m->resources[i];
         for (int32_t k = 0; k < of->n_acls; k++)
@@ -55,8 +54,6 @@ int rw_source_ask_quotas(struct rw_source *s)
     for (int32_t i = 0; i < m->n_entries; i++) {
         const struct rw_describe_client_quotas_response_entry *e = &m->entries[i];
         struct rw_pair *whose = rw_admin_rows(s->arena, e->n_entity, sizeof(*whose));
-        if (!whose || !into->quotas)
-            return rw_client_no_memory(s->admin->err);
         for (int32_t k = 0; k < e->n_entity; k++)
             whose[k] = (struct rw_pair){e->entity[k].entity_type, e->entity[k].entity_name};
         for (int32_t k = 0; k < e->n_values; k++)

@@ -20,8 +20,8 @@ static void tell_untold(struct rw_source *s, struct rw_described_group *g, const
                     why);
 }
 
-static int take_positions(struct rw_source *s, const struct rw_offset_fetch_response *told,
-                          struct rw_described_group *g, struct rw_arena *arena)
+static void take_positions(struct rw_source *s, const struct rw_offset_fetch_response *told,
+                           struct rw_described_group *g, struct rw_arena *arena)
 {
     int16_t error = told->error_code;
     for (int32_t i = 0; i < told->n_topics; i++)
@@ -29,8 +29,8 @@ static int take_positions(struct rw_source *s, const struct rw_offset_fetch_resp
             const struct rw_offset_fetch_response_partition *row = &told->topics[i].partitions[k];
             struct rw_position *p =
                 rw_positions_add(&g->partitions, arena, told->topics[i].name, row->partition_index);
-            if (!p || (row->metadata.n > 0 && !(p->metadata = rw_arena_cstr(arena, row->metadata))))
-                return rw_client_no_memory(s->admin->err);
+            if (row->metadata.n > 0)
+                p->metadata = rw_arena_cstr(arena, row->metadata);
             p->offset = row->committed_offset;
             if (row->error_code && rw_mirror_selects(s->args, p->topic))
                 error = row->error_code;
@@ -41,7 +41,6 @@ static int take_positions(struct rw_source *s, const struct rw_offset_fetch_resp
                     error == RW_KERR_UNSTABLE_OFFSET_COMMIT
                         ? "an open transaction is about to change them"
                         : rw_kerr_name(error));
-    return RW_OK;
 }
 
 static int await_answers(struct rw_source *s, struct rw_client_conn *conn, unsigned n_left,
@@ -54,7 +53,8 @@ static int await_answers(struct rw_source *s, struct rw_client_conn *conn, unsig
         rc = rw_conn_receive(conn, arena, rw_cluster_request_us(s->admin->cluster), &reply,
                              s->admin->err);
         rc = rc ? rc : rw_conn_decode(conn, &reply, &response, s->admin->err);
-        rc = rc ? rc : take_positions(s, response, reply.request.tag, arena);
+        if (!rc)
+            take_positions(s, response, reply.request.tag, arena);
     }
     return rc;
 }
@@ -149,8 +149,6 @@ int rw_source_ask_group_settings(struct rw_source *s)
         return rc;
     const struct rw_list_config_resources_response *all = response;
     struct rw_resource *of = rw_admin_rows(s->arena, all->n_config_resources, sizeof(*of));
-    if (!of)
-        return rw_client_no_memory(s->admin->err);
     for (int32_t i = 0; i < all->n_config_resources; i++) {
         const struct rw_str name = all->config_resources[i].resource_name;
         if (name.n > 0 && (!s->args || reads_wanted_topic(s, &s->groups, name)))

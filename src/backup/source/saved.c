@@ -3,6 +3,7 @@
 
 #include "backup/kafka.h"
 #include "base/bisect.h"
+#include "base/out_of_memory.h"
 #include "base/order.h"
 #include "wire/backup.h"
 
@@ -10,31 +11,30 @@
  * open transactions can still end. */
 #define MARKER_BYTES "78"
 
-/* In the spelling in which this cluster will tell it. Here and below, false: no memory. */
-static bool load_setting(const struct rw_source *s, struct rw_known_setting k,
+/* In the spelling in which this cluster will tell it. */
+static void load_setting(const struct rw_source *s, struct rw_known_setting k,
                          struct rw_known_settings *into)
 {
     struct rw_buf text = {0};
     struct rw_err why;
     if (rw_str_is(k.key, RW_CLOSING_KEY) && rw_str_is(k.value, MARKER_BYTES))
         k.value = RW_STR_LIT("0"); /* closed, which the planner does not copy */
-    const int rc = rw_config_canonical(rw_config_find(RW_SCOPE_TOPIC, k.key), k.value, &text, &why);
+    if (rw_config_canonical(rw_config_find(RW_SCOPE_TOPIC, k.key), k.value, &text, &why))
+        (void)rw_out_of_memory(); /* rw_kafka_setting_fate() has ruled out all else */
     k.value = rw_arena_str(s->arena, rw_buf_cstr(&text));
     into->at[into->n++] = k;
-    const bool fine = !rc && !text.failed && k.value.p;
     rw_buf_deinit(&text);
-    return fine;
 }
 
 /* topic NULL: the defaults. */
-static bool load_settings(const struct rw_source *s, const char *topic,
+static void load_settings(const struct rw_source *s, const char *topic,
                           struct rw_known_settings from, struct rw_known_settings *into)
 {
     size_t n = 0;
     for (size_t i = 0; i < from.n; i++)
         n += !topic || from.at[i].origin == RW_SETTING_IS_OWN;
     into->at = rw_arena_array(s->arena, n + 1, sizeof(*into->at));
-    for (size_t i = 0; into->at && i < from.n; i++) {
+    for (size_t i = 0; i < from.n; i++) {
         const struct rw_known_setting k = from.at[i];
         if (topic && k.origin != RW_SETTING_IS_OWN)
             continue;
@@ -45,34 +45,33 @@ static bool load_settings(const struct rw_source *s, const char *topic,
         }
         const enum rw_kafka_setting_fate fate = rw_kafka_setting_fate(
             RW_SCOPE_TOPIC, &(struct rw_describe_configs_response_config){k.key, .value = k.value});
-        if (fate == RW_KAFKA_SETTING_TAKEN && !load_setting(s, k, into))
-            return false;
+        if (fate == RW_KAFKA_SETTING_TAKEN)
+            load_setting(s, k, into);
         if (fate == RW_KAFKA_SETTING_IGNORED && topic)
             rw_admin_tell(s->admin, "not copied: %s=%s of %s", k.key.p, k.value.p, topic);
         if (fate == RW_KAFKA_SETTING_REFUSED && k.origin != RW_SETTING_IS_BUILT_IN)
             rw_admin_tell(s->admin, "%s=%s of %s is left out, because Rollway would reject it",
                           k.key.p, k.value.p, topic ? topic : "the source's brokers");
     }
-    return into->at;
 }
 
-static bool load_topic(const struct rw_source *s, const struct rw_seen_topic *seen,
+static void load_topic(const struct rw_source *s, const struct rw_seen_topic *seen,
                        struct rw_saved_topic *t)
 {
     *t = (struct rw_saved_topic){
         seen->there->name, seen->id, INT16_MAX, seen->n_partitions,
         .partitions = rw_admin_rows(s->arena, seen->n_partitions, sizeof(*t->partitions))};
-    for (int32_t i = 0; t->partitions && i < t->n_partitions; i++) {
+    for (int32_t i = 0; i < t->n_partitions; i++) {
         const int64_t start = seen->starts[i].offset;
         t->partitions[i] =
             (struct rw_saved_partition){start, seen->ends[i].offset, .first_held = start};
         /* A partition that is being moved has more for a while. */
         t->replicas = (int32_t)rw_min(t->replicas, seen->there->partitions[i].n_replicas);
     }
-    return t->partitions && load_settings(s, t->name, seen->settings, &t->settings);
+    load_settings(s, t->name, seen->settings, &t->settings);
 }
 
-static bool load_group(struct rw_arena *arena, const struct rw_described_group *g,
+static void load_group(struct rw_arena *arena, const struct rw_described_group *g,
                        struct rw_saved_cluster *s)
 {
     const char *name = rw_arena_cstr(arena, rw_str(g->name));
@@ -83,17 +82,14 @@ static bool load_group(struct rw_arena *arena, const struct rw_described_group *
             p->partition < 0 || p->partition >= s->topics[topic].n_partitions)
             continue;
         const char *metadata = p->metadata ? rw_arena_cstr(arena, rw_str(p->metadata)) : "";
-        if (!name || !metadata)
-            return false;
         s->positions[s->n_positions++] =
             (struct rw_saved_position){name,      rw_str_is(g->protocol_type, "share"),
                                        topic,     p->partition,
                                        p->offset, .metadata = metadata};
     }
-    return true;
 }
 
-static bool load_group_settings(const struct rw_source *s,
+static void load_group_settings(const struct rw_source *s,
                                 const struct rw_describe_configs_response_resource *of,
                                 struct rw_saved_access *into)
 {
@@ -103,7 +99,7 @@ static bool load_group_settings(const struct rw_source *s,
         rw_source_fault(s, "that needs DescribeConfigs on the group",
                         "the source does not return the settings of %.*s: %s", name.n, name.p,
                         rw_kerr_name(of->error_code));
-    for (int32_t i = 0; own.at && i < of->n_configs; i++) {
+    for (int32_t i = 0; i < of->n_configs; i++) {
         const struct rw_describe_configs_response_config *k = &of->configs[i];
         if (k->config_source != RW_SOURCE_GROUP)
             continue;
@@ -116,12 +112,11 @@ static bool load_group_settings(const struct rw_source *s,
     if (own.n > 0)
         into->resources[into->n_resources++] =
             (struct rw_saved_resource){RW_RESOURCE_GROUP, name, own};
-    return own.at;
 }
 
-int rw_source_save(const struct rw_source *s,
-                   bool (*includes)(void *arg, const struct rw_seen_topic *t),
-                   struct rw_saved_cluster *into)
+void rw_source_save(const struct rw_source *s,
+                    bool (*includes)(void *arg, const struct rw_seen_topic *t),
+                    struct rw_saved_cluster *into)
 {
     size_t n_offsets = 0;
     for (int i = 0; i < s->groups.n; i++)
@@ -134,14 +129,12 @@ int rw_source_save(const struct rw_source *s,
     into->positions = rw_arena_array(s->arena, n_offsets + 1, sizeof(*into->positions));
     into->access.resources =
         rw_admin_rows(s->arena, s->n_group_settings, sizeof(struct rw_saved_resource));
-    bool fine = into->topics && into->positions && into->access.resources &&
-                load_settings(s, NULL, s->topics.defaults, &into->defaults);
-    for (size_t i = 0; fine && i < s->topics.n; i++)
+    load_settings(s, NULL, s->topics.defaults, &into->defaults);
+    for (size_t i = 0; i < s->topics.n; i++)
         if (includes(s->admin->tell_arg, &s->topics.at[i]))
-            fine = load_topic(s, &s->topics.at[i], &into->topics[into->n_topics++]);
-    for (int i = 0; fine && i < s->groups.n; i++)
-        fine = load_group(s->arena, &s->groups.groups[i], into);
-    for (int32_t i = 0; fine && i < s->n_group_settings; i++)
-        fine = load_group_settings(s, &s->group_settings[i], &into->access);
-    return fine ? RW_OK : rw_client_no_memory(s->admin->err);
+            load_topic(s, &s->topics.at[i], &into->topics[into->n_topics++]);
+    for (int i = 0; i < s->groups.n; i++)
+        load_group(s->arena, &s->groups.groups[i], into);
+    for (int32_t i = 0; i < s->n_group_settings; i++)
+        load_group_settings(s, &s->group_settings[i], &into->access);
 }

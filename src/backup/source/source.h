@@ -42,9 +42,9 @@ RW_MUST int rw_source_describe(struct rw_source *s);
 const char *rw_source_next_warning(const struct rw_source *s, int *at);
 /* Converts the description for the planner, with the topics that `includes` accepts. It gets
  * admin->tell_arg. */
-RW_MUST int rw_source_save(const struct rw_source *s,
-                           bool (*includes)(void *arg, const struct rw_seen_topic *t),
-                           struct rw_saved_cluster *into);
+void rw_source_save(const struct rw_source *s,
+                    bool (*includes)(void *arg, const struct rw_seen_topic *t),
+                    struct rw_saved_cluster *into);
 
 enum { RW_OFFSET_UNKNOWN = -2 };
 

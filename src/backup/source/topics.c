@@ -78,42 +78,37 @@ struct describing {
     struct rw_known_settings last; /* the next topic shares the texts that it has too */
 };
 
-static bool take_setting(struct describing *d, size_t i, struct rw_known_setting *k)
+static void take_setting(struct describing *d, size_t i, struct rw_known_setting *k)
 {
     struct rw_known_settings *defaults = &d->all->defaults;
     const struct rw_known_setting *like = i < d->last.n ? &d->last.at[i] : NULL;
     if (like && like->origin == k->origin && rw_str_eq(like->key, k->key) &&
         rw_str_eq(like->value, k->value)) {
         *k = *like;
-        return true;
+        return;
     }
     k->key.p = rw_arena_cstr(d->arena, k->key);
     k->value.p = rw_arena_cstr(d->arena, k->value);
-    if (!k->key.p || !k->value.p)
-        return false;
     if (k->origin != RW_SETTING_IS_OWN && defaults->n < d->defaults_max &&
         !rw_known_find(*defaults, k->key))
         defaults->at[defaults->n++] = *k;
-    return true;
 }
 
-/* Copies them into the arena. False: no memory. */
-static bool take_settings(struct describing *d, struct rw_seen_topic *t,
+/* Copies them into the arena. */
+static void take_settings(struct describing *d, struct rw_seen_topic *t,
                           struct rw_known_settings from)
 {
     struct rw_known_settings *into = &t->settings;
     into->at = rw_arena_array(d->arena, from.n + 1, sizeof(*into->at));
-    for (size_t i = 0; into->at && i < from.n; i++) {
+    for (size_t i = 0; i < from.n; i++) {
         struct rw_known_setting k = from.at[i];
         if (k.value.n < 0)
             continue;
-        if (!take_setting(d, into->n, &k))
-            return false;
+        take_setting(d, into->n, &k);
         into->at[into->n++] = k;
     }
     t->error = 0;
     d->last = *into;
-    return into->at;
 }
 
 static int describe_batch(struct rw_admin *a, struct describing *d, const struct rw_resource *of,
@@ -133,9 +128,10 @@ static int describe_batch(struct rw_admin *a, struct describing *d, const struct
         struct rw_seen_topic *t = rw_seen_topic(d->all, of[i].name.p);
         struct rw_known_settings known;
         t->error = (int16_t)(t->there->error ? t->there->error : results[i].error_code);
-        if (!t->error && (!rw_source_known_settings(&results[i], &scratch, &known) ||
-                          !take_settings(d, t, known)))
-            rc = rw_client_no_memory(a->err);
+        if (t->error)
+            continue;
+        rw_source_known_settings(&results[i], &scratch, &known);
+        take_settings(d, t, known);
     }
     rw_arena_deinit(&scratch);
     return rc;
@@ -150,7 +146,7 @@ static int describe_settings(struct rw_admin *a, struct describing *d,
     for (struct rw_seen_topic *t = d->all->at; !rc && t < d->all->at + d->all->n; t++) {
         const struct rw_seen_topic *old = cached ? rw_seen_topic(cached, t->there->name) : NULL;
         if (old && !old->error && !t->there->error && rw_uuid_eq(old->id, t->id))
-            rc = take_settings(d, t, old->settings) ? RW_OK : rw_client_no_memory(a->err);
+            take_settings(d, t, old->settings);
         else
             batch[n++] = RW_OF_TOPIC(t->there->name);
         if (n == RW_SETTINGS_BATCH) {
@@ -183,9 +179,8 @@ int rw_seen_topics_ask(struct rw_admin *a, const struct rw_restore_args *args,
     if (c->n_nodes == 0)
         return rw_client_fail(a->err, RW_E_AGAIN, "the cluster has no broker yet");
     (void)rw_config_table(&d.defaults_max);
-    if (!(into->at = rw_admin_rows(arena, c->n_topics, sizeof(*into->at))) ||
-        !(into->defaults.at = rw_arena_array(arena, d.defaults_max, sizeof(*into->defaults.at))))
-        return rw_client_no_memory(a->err);
+    into->at = rw_admin_rows(arena, c->n_topics, sizeof(*into->at));
+    into->defaults.at = rw_arena_array(arena, d.defaults_max, sizeof(*into->defaults.at));
     for (int i = 0; i < c->n_topics; i++) {
         struct rw_topic *t = c->topics[i];
         if (rw_mirror_wants(args, t) || (!t->error && strcmp(t->name, RW_SCHEMAS_TOPIC) == 0))
@@ -203,8 +198,6 @@ int rw_seen_offsets_ask(struct rw_admin *a, struct rw_arena *arena, struct rw_se
         n += all->at[i].n_partitions;
     struct rw_offset_lookup *starts = rw_admin_rows(arena, n, sizeof(*starts));
     struct rw_offset_lookup *ends = rw_admin_rows(arena, n, sizeof(*ends));
-    if (!starts || !ends)
-        return rw_client_no_memory(a->err);
     n = 0;
     for (struct rw_seen_topic *t = all->at; t < all->at + all->n; t++) {
         t->starts = starts + n;

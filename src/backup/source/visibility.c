@@ -7,7 +7,7 @@
 #include "meta/alerts.h"
 #include "meta/schemas.h"
 
-/* A name that the ACL applies to. Null: no memory. */
+/* A name that the ACL applies to. */
 static struct rw_str name_under(const struct rw_acl *acl, const char *unused,
                                 struct rw_arena *arena)
 {
@@ -16,25 +16,20 @@ static struct rw_str name_under(const struct rw_acl *acl, const char *unused,
     return rw_str(rw_arena_printf(arena, "%.*s%s", acl->name.n, acl->name.p, unused));
 }
 
-/* One name that no ACL has, and one for each ACL of topics. False: no memory. */
-static bool list_probes(const struct rw_source *s, struct rw_str *names, int32_t *n)
+/* One name that no ACL has, and one for each ACL of topics. */
+static void list_probes(const struct rw_source *s, struct rw_str *names, int32_t *n)
 {
     const char *unused =
         rw_arena_printf(s->arena, "%016" PRIx64, rw_rand_u64(s->admin->cluster->env->rand));
-    if (!unused)
-        return false;
     names[(*n)++] = rw_str(unused);
     for (size_t i = 0; i < s->access.n_acls; i++) {
         if (s->access.acls[i].resource != RW_ON_TOPIC)
             continue;
         const struct rw_str name = name_under(&s->access.acls[i], unused, s->arena);
-        if (name.n < 0)
-            return false;
         /* These two have warnings of their own. */
         if (!rw_str_is(name, RW_ALERTS_TOPIC) && !rw_str_is(name, RW_SCHEMAS_TOPIC))
             names[(*n)++] = name;
     }
-    return true;
 }
 
 int rw_source_probe_hidden_topics(struct rw_source *s)
@@ -42,8 +37,7 @@ int rw_source_probe_hidden_topics(struct rw_source *s)
     struct rw_str *names = rw_arena_array(s->arena, s->access.n_acls + 1, sizeof(*names));
     int32_t n = 0;
     void *response = NULL;
-    if (!names || !list_probes(s, names, &n))
-        return rw_client_no_memory(s->admin->err);
+    list_probes(s, names, &n);
     const int rc = rw_admin_ask(s->admin, RW_ANY_NODE,
                                 rw_build_describe_topics(s->arena, names, n, false), &response);
     const struct rw_metadata_response *m = response;

@@ -4,6 +4,7 @@
 #include "admin/access.h"
 #include "auth/principal.h"
 #include "base/assert.h"
+#include "base/out_of_memory.h"
 #include "wire/error.h"
 
 static struct rw_acl resource_named(int8_t resource, struct rw_str name, bool has_patterns)
@@ -23,8 +24,6 @@ int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_pa
     for (size_t k = 0; k < RW_COUNT(kinds); k++)
         room += (size_t)rw_cli_count(cli, rw_acl_resource_name(kinds[k]));
     struct rw_acl *all = rw_arena_array(arena, room, sizeof(*all));
-    if (!all)
-        return rw_cli_out_of_memory(cli);
     for (size_t k = 0; k < RW_COUNT(kinds); k++) {
         const char *option = rw_acl_resource_name(kinds[k]);
         for (int i = 0; i < rw_cli_count(cli, option); i++) {
@@ -59,10 +58,9 @@ int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_opera
     return RW_EXIT_OK;
 }
 
-static int add_described(struct rw_acls *set, const struct rw_describe_acls_response_resource *r)
+static void add_described(struct rw_acls *set, const struct rw_describe_acls_response_resource *r)
 {
-    int rc = RW_OK;
-    for (int32_t i = 0; rc == RW_OK && i < r->n_acls; i++) {
+    for (int32_t i = 0; i < r->n_acls; i++) {
         const struct rw_describe_acls_response_acl *a = &r->acls[i];
         const struct rw_acl acl = {
             r->resource_type, r->pattern_type, a->operation, a->permission_type,
@@ -70,9 +68,8 @@ static int add_described(struct rw_acls *set, const struct rw_describe_acls_resp
         struct rw_uuid id = {0}; /* the answer has none */
         memcpy(id.b, &set->by_id.n, sizeof(set->by_id.n));
         if (!rw_acls_has(set, &acl))
-            rc = rw_acls_add(set, id, &acl);
+            rw_assert_allocated(rw_acls_add(set, id, &acl));
     }
-    return rc;
 }
 
 int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
@@ -85,8 +82,7 @@ int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
         return rw_cli_client_fail(client, rc);
     const struct rw_describe_acls_response *m = response;
     for (int32_t i = 0; i < m->n_resources; i++)
-        if (add_described(set, &m->resources[i]))
-            return rw_cli_client_fail(client, rw_client_no_memory(&client->err));
+        add_described(set, &m->resources[i]);
     return RW_EXIT_OK;
 }
 

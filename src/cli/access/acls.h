@@ -17,7 +17,7 @@
  * `has_patterns`, a '*' at the end of a name makes it a prefix. */
 int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
                          struct rw_acl **ret_resources, int *ret_n);
-/* "User:ann" for "ann". Null: no memory. */
+/* "User:ann" for "ann". */
 struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user);
 /* The operation of that name; else a usage error. */
 int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_operation);

@@ -76,8 +76,6 @@ static int acls_named(struct rw_cli *cli, struct rw_arena *arena, struct rw_acl 
     uint32_t *bits = rw_arena_array(arena, (size_t)n_resources, sizeof(*bits));
     struct rw_acl *acls = rw_arena_array(arena, (size_t)n_resources * 32, sizeof(*acls));
     like.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
-    if (!bits || !acls || like.principal.n < 0)
-        return rw_cli_out_of_memory(cli);
     code = operations_by_resource(cli, resources, n_resources, bits);
     for (int i = 0; i < n_resources; i++)
         for (int8_t operation = 0; bits[i] >> operation; operation++) {
@@ -222,9 +220,8 @@ static int fetch_listed(struct rw_cli_client *client, struct rw_arena *arena, st
     struct rw_cli *cli = client->cli;
     struct rw_acl filter = RW_ACL_FILTER_ALL, *resources = NULL;
     int n = 0, code = rw_cli_acl_resources(cli, arena, true, &resources, &n);
-    if (rw_cli_operand_count(cli) > 0 &&
-        (filter.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0))).n < 0)
-        return rw_cli_out_of_memory(cli);
+    if (rw_cli_operand_count(cli) > 0)
+        filter.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
     if (!code && n == 0)
         return rw_cli_acls_fetch(client, arena, &filter, set);
     for (int i = 0; !code && i < n; i++) {
@@ -240,11 +237,9 @@ static int list_acls(struct rw_cli *cli, struct rw_cli_client *client, struct rw
 {
     struct rw_acls set = {0};
     size_t n = 0;
-    int code = fetch_listed(client, arena, &set);
+    const int code = fetch_listed(client, arena, &set);
     const struct rw_acl_entry **all = rw_acls_select(&set, &RW_ACL_FILTER_ALL, arena, &n);
-    if (!code && !all)
-        code = rw_cli_out_of_memory(cli);
-    else if (!code)
+    if (!code)
         (rw_cli_json(cli) ? list_as_json : list_as_table)(cli, all, n);
     rw_acls_deinit(&set);
     return code;

@@ -26,8 +26,6 @@ static int read_question(struct rw_cli *cli, struct rw_arena *arena, struct ques
         code = rw_cli_acl_operation(cli, rw_cli_operand(cli, 1), &q->operation);
     if (code)
         return code;
-    if (principal.n < 0)
-        return rw_cli_out_of_memory(cli);
     if (n != 1)
         return rw_cli_usage(
             cli, "specify exactly one resource: --topic, --group, --transactional-id or --cluster");
@@ -60,8 +58,8 @@ static int fetch_settings(struct rw_cli_client *client, struct rw_arena *arena,
         rw_cli_note(client->cli,
                     "warning: this broker does not show super.users and "
                     "allow.everyone.if.no.acl.found: the result is based only on the ACLs");
-    if (users && users->value.n >= 0 && !(rules->super_users = rw_arena_cstr(arena, users->value)))
-        return rw_cli_client_fail(client, rw_client_no_memory(&client->err));
+    if (users && users->value.n >= 0)
+        rules->super_users = rw_arena_cstr(arena, users->value);
     return RW_EXIT_OK;
 }
 

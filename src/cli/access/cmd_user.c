@@ -126,8 +126,6 @@ static int set_user(struct rw_cli *cli, struct rw_cli_client *client, struct rw_
     if (!code)
         code = obtain_password(client, &password);
     const char *text = rw_buf_cstr(&password);
-    if (!code && password.failed)
-        code = rw_cli_out_of_memory(cli);
     for (int m = RW_META_SCRAM_SHA_256; !code && m <= RW_META_SCRAM_SHA_512; m++)
         if (is_chosen(cli, m))
             code = store_password(client, arena, (int8_t)m, rw_str(text));

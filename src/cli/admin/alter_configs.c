@@ -19,8 +19,6 @@ static int add_change(struct rw_cli *cli, struct rw_arena *arena, const char *te
 {
     struct rw_setting_change *c = &list->at[list->n++];
     char *value = rw_arena_alloc(arena, 32);
-    if (!value)
-        return rw_cli_out_of_memory(cli);
     *c = (struct rw_setting_change){.key = rw_str(text), .value = RW_STR_NULL, .operation = op};
     if (op == RW_SETTING_DELETE || rw_config_split(text, &c->key, &c->value, value))
         return RW_EXIT_OK;
@@ -50,8 +48,6 @@ static int read_changes(struct rw_cli *cli, struct rw_arena *arena, const struct
         return rw_cli_usage(
             cli, "nothing to change: specify key=value, --delete, --append or --subtract");
     list->at = rw_arena_array(arena, (size_t)total * (size_t)what->n_names, sizeof(*list->at));
-    if (!list->at)
-        return rw_cli_out_of_memory(cli);
     for (int k = 0; k < what->n_sets && rc == RW_EXIT_OK; k++)
         rc = add_change(cli, arena, rw_cli_operand(cli, what->first_set + k), NULL, RW_SETTING_SET,
                         list);
@@ -82,8 +78,6 @@ static int abandon_restores(struct rw_cli_client *client, struct rw_arena *arena
 {
     struct rw_str keys[] = {RW_STR_LIT(RW_CLOSING_KEY), RW_STR_LIT(RW_RESTORE_PENDING_KEY)};
     struct change_list all = {.at = rw_arena_array(arena, 2 * (size_t)list->n, sizeof(*all.at))};
-    if (!all.at)
-        return rw_cli_out_of_memory(client->cli);
     for (int32_t i = 0; i < list->n; i++) {
         const struct rw_setting_change *c = &list->at[i];
         const struct rw_describe_configs_response_resource *settings = NULL;

@@ -14,13 +14,9 @@ static int fill_configs(struct rw_cli *cli, struct rw_arena *arena, struct rw_to
 {
     int n = rw_cli_count(cli, "config");
     t->settings = rw_arena_array(arena, (size_t)n + 1, sizeof(*t->settings));
-    if (!t->settings)
-        return rw_cli_out_of_memory(cli);
     for (int i = 0; i < n; i++) {
         char *value = rw_arena_alloc(arena, 32);
         struct rw_pair *c = &t->settings[t->n_settings++];
-        if (!value)
-            return rw_cli_out_of_memory(cli);
         if (!rw_config_split(rw_cli_list(cli, "config", i), &c->name, &c->value, value))
             return rw_cli_usage(cli, "a setting must have the form key=value, not \"%s\"",
                                 rw_cli_list(cli, "config", i));
@@ -48,7 +44,7 @@ static int create(struct rw_cli *cli, struct rw_cli_client *client, struct rw_ar
         return rw_cli_usage(cli, "--replicas must be 1 or more, or -1 for the broker's default");
     struct rw_topic_spec like = {.partitions = (int32_t)partitions, .replicas = (int16_t)replicas};
     struct rw_topic_spec *topics = rw_arena_array(arena, (size_t)n, sizeof(*topics));
-    const int status = topics ? fill_configs(cli, arena, &like) : rw_cli_out_of_memory(cli);
+    const int status = fill_configs(cli, arena, &like);
     if (status)
         return status;
     for (int i = 0; i < n; i++) {
@@ -67,8 +63,6 @@ static int delete_these(struct rw_cli_client *client, struct rw_arena *arena,
                         const struct rw_name_list *l)
 {
     struct rw_str *names = rw_arena_array(arena, (size_t)l->n, sizeof(*names));
-    if (!names)
-        return rw_cli_out_of_memory(client->cli);
     for (int i = 0; i < l->n; i++)
         names[i] = rw_str(l->v[i]);
     return rw_results_of_request(client, RW_CONTROLLER, rw_build_delete_topics(arena, names, l->n),
@@ -116,8 +110,6 @@ static int add_partitions(struct rw_cli *cli, struct rw_cli_client *client, stru
                             is_total ? "--total must be the new number of partitions"
                                      : "specify the number of partitions to add with -n");
     struct rw_topic_spec *topics = rw_arena_array(arena, (size_t)n, sizeof(*topics));
-    if (!topics)
-        return rw_cli_out_of_memory(cli);
     for (int i = 0; i < n; i++) {
         struct rw_topic *t;
         int code =

@@ -21,8 +21,6 @@ static int alter(struct rw_cli *cli, struct rw_cli_client *client, struct rw_are
 {
     int n = rw_cli_operand_count(cli);
     struct rw_str *names = rw_arena_array(arena, (size_t)n, sizeof(*names));
-    if (!names)
-        return rw_cli_out_of_memory(cli);
     for (int i = 0; i < n; i++)
         names[i] = rw_str(rw_cli_operand(cli, i));
     struct rw_alter what = {
@@ -62,8 +60,6 @@ static int trim_offsets(struct trim *t)
             err, RW_E_INVAL,
             "\"%s\" is not a valid offset to trim to; examples: end, 47, +10, -10, @-7d", text);
     t->offsets = rw_arena_array(t->arena, (size_t)n + 1, sizeof(*t->offsets));
-    if (!t->offsets)
-        return rw_client_no_memory(err);
     int64_t when = range.from.kind == RW_POINT_TIME ? range.from.value
                    : range.from.kind == RW_POINT_END || range.from.kind == RW_POINT_FROM_END
                        ? RW_OFFSET_LATEST
@@ -88,8 +84,6 @@ static int trim_node(struct trim *t, int32_t node)
         rw_arena_array(t->arena, (size_t)t->partitions.n + 1, sizeof(*led));
     struct rw_outcomes all = {0};
     int32_t n = 0;
-    if (!led)
-        return rw_client_no_memory(&t->client->err);
     for (int i = 0; i < t->partitions.n; i++)
         if (t->topic->partitions[t->partitions.v[i]].leader == node)
             led[n++] = (struct rw_admin_partition){rw_str(t->topic->name), t->partitions.v[i],
@@ -124,7 +118,7 @@ static int trim_work(struct trim *t)
     if (rc == RW_OK && t->partitions.n == 0) {
         snprintf(all, sizeof(all), "0-%d", t->topic->n_partitions - 1);
         if (!rw_parse_partitions(all, &t->partitions))
-            rc = rw_client_no_memory(err);
+            rc = rw_client_fail(err, RW_E_RANGE, "the partitions %s cannot be listed", all);
     }
     if (rc == RW_OK)
         rc = trim_offsets(t);

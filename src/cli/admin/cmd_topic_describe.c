@@ -49,18 +49,16 @@ static const struct rw_list_partition_reassignments_response *ask_for_moves(stru
     return NULL;
 }
 
-/* For each topic of the list. NULL: no memory. */
+/* For each topic of the list. */
 static struct ailing *count_ailing(struct rw_cli_client *c, const struct rw_name_list *l,
                                    bool is_shown, struct rw_arena *arena)
 {
     const struct rw_list_partition_reassignments_response *moves =
         is_shown && rw_cli_lacks_replicas(c->cluster) ? ask_for_moves(c, arena) : NULL;
     struct ailing *counts = rw_arena_array(arena, (size_t)l->n + 1, sizeof(*counts));
-    for (int i = 0; counts && is_shown && i < l->n; i++) {
+    for (int i = 0; is_shown && i < l->n; i++) {
         const struct rw_topic *t = rw_cluster_topic(c->cluster, l->v[i]);
         struct rw_meta_partition *states = rw_cli_replica_states(t, arena);
-        if (!states)
-            return NULL;
         rw_cli_mark_moves(t->name, t->n_partitions, moves, states);
         for (int32_t k = 0; k < t->n_partitions; k++) {
             counts[i].leaderless += states[k].leader < 0;
@@ -139,9 +137,7 @@ static int list_topics(struct rw_cli *cli, struct rw_cli_client *c, struct rw_ar
     }
     const bool has_counts = wide || rw_cli_json(cli) || rw_cli_has(cli, "detailed");
     const struct ailing *counts = rc == RW_EXIT_OK ? count_ailing(c, &l, has_counts, arena) : NULL;
-    if (rc == RW_EXIT_OK && !counts)
-        rc = rw_cli_client_fail(c, rw_client_no_memory(&c->err));
-    else if (rc == RW_EXIT_OK && rw_cli_json(cli))
+    if (rc == RW_EXIT_OK && rw_cli_json(cli))
         list_json(c, &l, counts);
     else if (rc == RW_EXIT_OK && (l.n > 0 || rw_cli_plain(cli)))
         list_text(c, &l, counts, wide);
@@ -173,9 +169,8 @@ static int ask_for_offsets(struct describe *d, const struct rw_name_list *names)
     for (int i = 0; rc == RW_OK && i < names->n; i++) {
         if (rw_cluster_get_topic(c, names->v[i], false, &t, err) != RW_OK)
             continue;
-        for (int32_t k = 0; rc == RW_OK && k < t->n_partitions; k++)
-            if (!rw_positions_add(&d->all, &d->arena, rw_str(t->name), k))
-                rc = rw_client_no_memory(err);
+        for (int32_t k = 0; k < t->n_partitions; k++)
+            (void)rw_positions_add(&d->all, &d->arena, rw_str(t->name), k);
     }
     rw_positions_sort(&d->all);
     int64_t **const into[] = {&d->all_starts, &d->all_ends, &d->all_stable};
@@ -191,8 +186,6 @@ static int take_offsets(struct describe *d)
 {
     const int n = d->topic->n_partitions;
     d->starts = rw_arena_array(&d->arena, (size_t)n * 3 + 1, sizeof(*d->starts));
-    if (!d->starts)
-        return rw_client_no_memory(&d->client->err);
     d->ends = d->starts + n;
     d->stable = d->ends + n;
     for (int i = 0; i < n; i++) {
@@ -347,7 +340,7 @@ static int describe_topics(struct rw_cli *cli, struct rw_cli_client *client, str
     struct rw_json j = {0};
     bool json = rw_cli_json(cli), all = rw_cli_has(cli, "all");
     int code = RW_OK;
-    (void)arena; /* it has a limit, d.arena has none */
+    (void)arena;
     int rc = rw_cli_wide(cli, &d.wide);
     d.configs = all || rw_cli_has(cli, "configs");
     d.partitions = all || rw_cli_has(cli, "partitions") ||

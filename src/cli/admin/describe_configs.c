@@ -10,8 +10,6 @@
 #include "config/hidden.h"
 #include "meta/masking.h"
 
-#define MEMORY (64u << 20)
-
 static const char *source_name(int8_t source)
 {
     static const char *const names[] = {"unknown",         "topic",          "dynamic broker",
@@ -137,29 +135,24 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Hidden keys have to be named too; they are shown where they are set. */
-static int query_hidden_keys(struct rw_resource of, struct rw_arena *arena,
-                             struct rw_settings_query *ret_query)
+static void query_hidden_keys(struct rw_resource of, struct rw_arena *arena,
+                              struct rw_settings_query *ret_query)
 {
     size_t n_keys;
     const struct rw_config_key *keys = rw_config_table(&n_keys);
     struct rw_settings_query query = {of, rw_arena_array(arena, n_keys, sizeof(*query.keys)), 0};
-    if (!query.keys)
-        return RW_E_NOMEM;
     for (size_t i = 0; i < n_keys; i++)
         if (rw_config_is_hidden(of.type, rw_str(keys[i].name)))
             query.keys[query.n_keys++] = rw_str(keys[i].name);
     *ret_query = query;
-    return RW_OK;
 }
 
-static int join(struct rw_describe_configs_response_resource *r,
-                const struct rw_describe_configs_response_resource *more, bool is_json,
-                struct rw_arena *arena)
+static void join(struct rw_describe_configs_response_resource *r,
+                 const struct rw_describe_configs_response_resource *more, bool is_json,
+                 struct rw_arena *arena)
 {
     struct rw_describe_configs_response_config *all =
         rw_arena_array(arena, (size_t)(r->n_configs + more->n_configs) + 1, sizeof(*all));
-    if (!all)
-        return RW_E_NOMEM;
     int32_t n = 0;
     for (int32_t i = 0; i < r->n_configs + more->n_configs; i++) {
         all[n] = i < r->n_configs ? r->configs[i] : more->configs[i - r->n_configs];
@@ -171,7 +164,6 @@ static int join(struct rw_describe_configs_response_resource *r,
     }
     r->configs = all;
     r->n_configs = n;
-    return RW_OK;
 }
 
 int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, const char *only,
@@ -183,14 +175,12 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     int32_t n = 1;
     struct rw_arena arena;
     void *response;
-    rw_arena_init(&arena, MEMORY);
+    rw_arena_init(&arena, 0);
     if (j && type != RW_RESOURCE_GROUP && !only)
         queries[n++] = (struct rw_settings_query){of, removed_keys[type == RW_RESOURCE_BROKER],
                                                   RW_COUNT(*removed_keys)};
-    if (type == RW_RESOURCE_TOPIC && !only && query_hidden_keys(of, &arena, &queries[n++])) {
-        rw_arena_deinit(&arena);
-        return RW_E_NOMEM;
-    }
+    if (type == RW_RESOURCE_TOPIC && !only)
+        query_hidden_keys(of, &arena, &queries[n++]);
     const struct rw_admin_request request =
         rw_build_describe_settings(&arena, queries, n, wide || j ? RW_WITH_SYNONYMS : 0);
     int32_t node = type == RW_RESOURCE_BROKER ? (int32_t)strtol(name, NULL, 10) : RW_ANY_NODE;
@@ -204,7 +194,7 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
         rc = rw_client_fail_kafka(&client->err, r->error_code, r->error_message.p,
                                   r->error_message.n, "configuration");
     for (int32_t i = 1; rc == RW_OK && i < m->n_results; i++)
-        rc = join(r, &m->results[i], j != NULL, &arena);
+        join(r, &m->results[i], j != NULL, &arena);
     bool found = !only;
     for (int32_t i = 0; rc == RW_OK && i < r->n_configs; i++)
         found |= only && rw_str_is(r->configs[i].name, only);

@@ -13,7 +13,7 @@ bool rw_cli_lacks_replicas(const struct rw_cluster *c)
 static int32_t *copy_ids(const int32_t *ids, int32_t n, struct rw_arena *arena)
 {
     int32_t *copy = rw_arena_array(arena, (size_t)n + 1, sizeof(*copy));
-    for (int32_t i = 0; copy && i < n; i++)
+    for (int32_t i = 0; i < n; i++)
         copy[i] = ids[i];
     return copy;
 }
@@ -22,7 +22,7 @@ struct rw_meta_partition *rw_cli_replica_states(const struct rw_topic *t, struct
 {
     struct rw_meta_partition *states =
         rw_arena_array(arena, (size_t)t->n_partitions + 1, sizeof(*states));
-    for (int32_t k = 0; states && k < t->n_partitions; k++) {
+    for (int32_t k = 0; k < t->n_partitions; k++) {
         const struct rw_topic_partition *p = &t->partitions[k];
         states[k] =
             (struct rw_meta_partition){.leader = p->leader,
@@ -30,8 +30,6 @@ struct rw_meta_partition *rw_cli_replica_states(const struct rw_topic *t, struct
                                        .n_isr = p->n_isr,
                                        .replicas = copy_ids(p->replicas, p->n_replicas, arena),
                                        .isr = copy_ids(p->isr, p->n_isr, arena)};
-        if (!states[k].replicas || !states[k].isr)
-            return NULL;
     }
     return states;
 }

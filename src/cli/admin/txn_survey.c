@@ -46,10 +46,9 @@ __attribute__((format(printf, 2, 3))) static void tell_gap(struct rw_txn_survey 
 }
 
 /* An answer's strings last only until the next request. */
-static bool keep_string(struct rw_txn_survey *s, struct rw_str *text)
+static void keep_string(struct rw_txn_survey *s, struct rw_str *text)
 {
     text->p = rw_arena_cstr(s->arena, *text);
-    return text->p != NULL;
 }
 
 /* ---- coordinators ---- */
@@ -59,17 +58,14 @@ bool rw_listed_txn_is_open(const struct rw_listed_txn *t)
     return rw_transaction_is_open(t->is.transaction_state);
 }
 
-static bool add_txn(struct rw_txn_survey *s, struct rw_listed_txn t)
+static void add_txn(struct rw_txn_survey *s, struct rw_listed_txn t)
 {
-    struct rw_listed_txn *txns = rw_array_grow(s->txns, s->n_txns, &s->cap_txns, sizeof(*txns));
-    if (!txns)
-        return false;
-    bool fine = keep_string(s, &t.is.transactional_id) && keep_string(s, &t.is.transaction_state);
-    for (int32_t i = 0; fine && i < t.is.n_topics; i++)
-        fine = keep_string(s, &t.is.topics[i].topic);
-    s->txns = txns;
+    keep_string(s, &t.is.transactional_id);
+    keep_string(s, &t.is.transaction_state);
+    for (int32_t i = 0; i < t.is.n_topics; i++)
+        keep_string(s, &t.is.topics[i].topic);
+    s->txns = rw_array_grow(s->txns, s->n_txns, &s->cap_txns, sizeof(*s->txns));
     s->txns[s->n_txns++] = t;
-    return fine;
 }
 
 static int describe_ids(struct rw_txn_survey *s, int32_t node, struct rw_str *ids, int32_t n)
@@ -83,8 +79,7 @@ static int describe_ids(struct rw_txn_survey *s, int32_t node, struct rw_str *id
             continue;
         if (error)
             return fail_kafka(s, error, "describe transactions");
-        if (!add_txn(s, (struct rw_listed_txn){node, m->transaction_states[i]}))
-            return rw_cli_out_of_memory(s->client->cli);
+        add_txn(s, (struct rw_listed_txn){node, m->transaction_states[i]});
     }
     return status;
 }
@@ -118,8 +113,7 @@ static int survey_coordinator(struct rw_txn_survey *s, int32_t node, enum rw_txn
         struct rw_str id = m->transaction_states[i].transactional_id;
         if (!is_chosen(s->client->cli, choice, &m->transaction_states[i]))
             continue;
-        if (!ids || !keep_string(s, &id))
-            return rw_cli_out_of_memory(s->client->cli);
+        keep_string(s, &id);
         ids[n++] = id;
     }
     for (int32_t at = 0; !status && at < n; at += IDS_PER_REQUEST)
@@ -192,12 +186,9 @@ static int add_producers(struct rw_txn_survey *s, const char *topic, int32_t lea
     for (int32_t i = 0; !p->error_code && i < p->n_active_producers; i++) {
         if (only_open && p->active_producers[i].current_txn_start_offset < 0)
             continue;
-        struct rw_listed_producer *all =
-            rw_array_grow(s->producers, s->n_producers, &s->cap_producers, sizeof(*all));
-        if (!all)
-            return rw_cli_out_of_memory(s->client->cli);
-        s->producers = all;
-        all[s->n_producers++] =
+        s->producers =
+            rw_array_grow(s->producers, s->n_producers, &s->cap_producers, sizeof(*s->producers));
+        s->producers[s->n_producers++] =
             (struct rw_listed_producer){topic, p->partition_index, leader, p->active_producers[i]};
     }
     return RW_EXIT_OK;
@@ -223,8 +214,6 @@ static int survey_leader(struct rw_txn_survey *s, int32_t leader, bool only_open
     const int32_t n = list_led(s->client->cluster, leader, NULL);
     struct rw_admin_partition *led = rw_admin_rows(s->arena, n, sizeof(*led));
     void *response = NULL;
-    if (!led)
-        return rw_cli_out_of_memory(s->client->cli);
     if (list_led(s->client->cluster, leader, led) == 0)
         return RW_EXIT_OK;
     const int rc = rw_admin_ask(&s->client->admin, leader,
@@ -236,8 +225,7 @@ static int survey_leader(struct rw_txn_survey *s, int32_t leader, bool only_open
     struct rw_describe_producers_response *m = response;
     int status = RW_EXIT_OK;
     for (int32_t i = 0; !rc && !status && i < m->n_topics; i++) {
-        status =
-            keep_string(s, &m->topics[i].name) ? RW_EXIT_OK : rw_cli_out_of_memory(s->client->cli);
+        keep_string(s, &m->topics[i].name);
         for (int32_t k = 0; !status && k < m->topics[i].n_partitions; k++)
             status = add_producers(s, m->topics[i].name.p, leader, &m->topics[i].partitions[k],
                                    only_open);

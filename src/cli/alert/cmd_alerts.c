@@ -85,7 +85,6 @@ static void print_alert(struct rw_ruler_client *c, struct rw_buf *out, struct rw
     print_indented(out, "", rw_str(rw_buf_cstr(&head)));
     print_indented(out, "  ", text_of(c, annotations, "summary"));
     print_indented(out, "  | ", text_of(c, annotations, "lines"));
-    out->failed |= head.failed;
     rw_buf_deinit(&head);
 }
 

@@ -17,8 +17,6 @@ static int read_files(struct rw_cli *cli, struct rw_arena *arena, struct groups 
     struct groups all = {.n_files = rw_cli_operand_count(cli)};
     int status = RW_EXIT_OK;
     all.files = rw_arena_array(arena, (size_t)all.n_files, sizeof(*all.files));
-    if (!all.files)
-        return rw_cli_out_of_memory(cli);
     for (int i = 0; i < all.n_files; i++) {
         const int read = rw_alert_read_file(cli, rw_cli_operand(cli, i), arena, &all.files[i]);
         status = status ? status : read;
@@ -183,7 +181,7 @@ static int delete_groups(struct rw_ruler_client *c)
     const char *group = rw_cli_operand_count(c->cli) > 1 ? rw_cli_operand(c->cli, 1) : NULL;
     const char *question = rw_arena_printf(&c->arena, "Delete the rules of %s%s%s?",
                                            group ? group : "", group ? " in " : "", space);
-    int status = question ? aim_at_operands(c) : rw_cli_out_of_memory(c->cli);
+    int status = aim_at_operands(c);
     status = status ? status : rw_cli_confirm(c->cli, question);
     status = status ? status : rw_alert_ask(c, "DELETE");
     if (!status && rw_cli_json(c->cli)) {

@@ -65,8 +65,6 @@ int rw_alert_ask(struct rw_ruler_client *c, const char *method)
     struct rw_err err;
     c->request.call.method = method;
     c->request.path = rw_buf_cstr(&c->path);
-    if (c->path.failed)
-        return rw_cli_out_of_memory(c->cli);
     const int rc = rw_search_request_send(&c->request, &err);
     if (rw_cli_interrupted())
         return RW_EXIT_INTERRUPTED;

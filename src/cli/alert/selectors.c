@@ -11,7 +11,7 @@ static bool check_selector(struct rw_ruler_client *c, const struct rw_rule *rule
                            struct rw_str selector)
 {
     struct rw_web_call *call = &c->request.call;
-    struct rw_err err = {RW_E_NOMEM, "out of memory"};
+    struct rw_err err = {0};
     rw_buf_clear(&c->path);
     rw_buf_add_str(&c->path, "/loki/api/v1/query_range?since=24h&limit=1&query=");
     rw_url_put_escaped(&c->path, selector);
@@ -19,7 +19,7 @@ static bool check_selector(struct rw_ruler_client *c, const struct rw_rule *rule
     call->method = "GET";
     if (!rw_cli_has(c->cli, "timeout"))
         call->deadline_us = rw_mono_us(rw_os_env()->clock) + ANSWER_US;
-    int rc = c->path.failed ? RW_E_NOMEM : rw_search_request_send(&c->request, &err);
+    int rc = rw_search_request_send(&c->request, &err);
     if (!rc && call->answer.status != 200)
         rc = rw_err_set(&err, RW_E_REFUSED, "the broker returned HTTP %d", call->answer.status);
     if (rc)

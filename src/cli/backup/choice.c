@@ -4,34 +4,32 @@
 #include "base/order.h"
 #include "cli/times.h"
 
-static int raise_end(struct rw_backup *ends, const struct rw_backup_log *log)
+static void raise_end(struct rw_backup *ends, const struct rw_backup_log *log)
 {
     const struct rw_backup_log *known = rw_backup_find(ends, log->name);
     struct rw_backup_log added = {.end = log->end, .high_watermark = -1};
     if (known) {
         ends->logs[known - ends->logs].end = rw_max(known->end, log->end);
-        return RW_OK;
+        return;
     }
     memcpy(added.name, log->name, sizeof(added.name));
-    return rw_backup_add_log(ends, &added);
+    rw_backup_add_log(ends, &added);
 }
 
-int rw_generations_later_ends(struct rw_cli *cli, const struct rw_backup_copy *c, const char *dest,
-                              const struct rw_generations *all, const struct rw_generation *chosen,
-                              struct rw_backup *ret_ends)
+void rw_generations_later_ends(struct rw_cli *cli, const struct rw_backup_copy *c, const char *dest,
+                               const struct rw_generations *all, const struct rw_generation *chosen,
+                               struct rw_backup *ret_ends)
 {
-    int rc = RW_OK;
     *ret_ends = (struct rw_backup){0};
-    for (size_t i = all->n; !rc && i-- > 0 && all->at[i].made_ms > chosen->made_ms;) {
+    for (size_t i = all->n; i-- > 0 && all->at[i].made_ms > chosen->made_ms;) {
         struct rw_loaded_generation g;
         if (rw_generation_load(c, dest, &all->at[i], &g))
             rw_cli_note(cli, "generation %s cannot be read: new records may get its offsets",
                         g.name.id);
-        for (size_t k = 0; !rc && k < g.manifest.n; k++)
-            rc = raise_end(ret_ends, &g.manifest.logs[k]);
+        for (size_t k = 0; k < g.manifest.n; k++)
+            raise_end(ret_ends, &g.manifest.logs[k]);
         rw_backup_deinit(&g.manifest);
     }
-    return rc;
 }
 
 int rw_generations_find(const struct rw_backup_place *place, struct rw_generations *ret_all)

@@ -13,10 +13,9 @@
 /* The offsets that a restore of `chosen` must not give to new records: *ret_ends gets the name and
  * the highest end of each log of the later generations. Names count, because a restore changes the
  * ids. It needs rw_backup_deinit() in any case. Notes a generation that cannot be read. */
-RW_MUST int rw_generations_later_ends(struct rw_cli *cli, const struct rw_backup_copy *c,
-                                      const char *dest, const struct rw_generations *all,
-                                      const struct rw_generation *chosen,
-                                      struct rw_backup *ret_ends);
+void rw_generations_later_ends(struct rw_cli *cli, const struct rw_backup_copy *c, const char *dest,
+                               const struct rw_generations *all, const struct rw_generation *chosen,
+                               struct rw_backup *ret_ends);
 
 /* These return an exit code. This one fails if there is no generation. */
 int rw_generations_find(const struct rw_backup_place *place, struct rw_generations *ret_all);

@@ -105,7 +105,7 @@ static int store(struct backup *b, const char *from, const char *to, const char 
     int rc = rw_reader_is_file_name(name) ? store_reader(&b->copy, from, to, &f, &copied)
                                           : rw_backup_store(&b->copy, from, to, &f, &copied);
     if (!rc)
-        rc = rw_backup_add_file(files, &f);
+        rw_backup_add_file(files, &f);
     *ret_copied += !rc && copied;
     return rc;
 }
@@ -149,7 +149,7 @@ static int store_segments(struct backup *b, const struct rw_backup_plan *p, cons
         snprintf(f.name, sizeof(f.name), "%020" PRId64 RW_SUFFIX_LOG, base);
         rc = rw_backup_store_open(&b->copy, in, to, &f, &copied);
         if (!rc)
-            rc = rw_backup_add_file(&log->files, &f);
+            rw_backup_add_file(&log->files, &f);
         *ret_copied += copied;
     }
     return rc;
@@ -223,7 +223,8 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
         rw_cli_note(b->cli,
                     "%s: offsets below %" PRId64 " are only in tiered storage, and not copied", dir,
                     p->local_start);
-    return rw_backup_add_log(&b->now, &log);
+    rw_backup_add_log(&b->now, &log);
+    return RW_OK;
 }
 
 /* The copy in the backup before, if that has records and is no deleted namesake's. */
@@ -292,7 +293,8 @@ static int take_or_keep(struct backup *b, const char *dir, struct rw_backup_plan
                                                                            : longer_copy_of(b, p);
     if (longer && is_cut_by_accident(b, dir, p)) {
         *ret_kept = longer;
-        return rw_backup_keep(&b->now, &b->before, p->beside.name);
+        rw_backup_keep(&b->now, &b->before, p->beside.name);
+        return RW_OK;
     }
     int rc = set_aside_if_less_damaged(b, dir, p);
     if (!rc)
@@ -357,8 +359,8 @@ static int backup_records(struct backup *b, const char *dir, bool *ret_fatal)
                           "%s: not copied, because its snapshot (*.checkpoint) is missing", dir)
             : report(b, dir, rc);
     *ret_fatal = !b->now.data || b->copy.target_failed || rc == RW_E_CANCELED || rc == RW_E_NOMEM;
-    if (!*ret_fatal && rw_backup_keep(&b->now, &b->before, p.beside.name ? p.beside.name : dir))
-        *ret_fatal = true;
+    if (!*ret_fatal)
+        rw_backup_keep(&b->now, &b->before, p.beside.name ? p.beside.name : dir);
     return exit_code;
 }
 
@@ -433,7 +435,7 @@ static int keep_if_lost(struct backup *b, const char *dir, const struct rw_backu
          rw_absent_has_moved_away(topics, b->home.inventory.node_id, old->name)))
         return RW_EXIT_OK;
     if (!rc)
-        rc = rw_backup_keep(&b->now, &b->before, old->name);
+        rw_backup_keep(&b->now, &b->before, old->name);
     *ret_fatal = rc != RW_OK;
     if (rc)
         return report(b, dir, rc);
@@ -600,8 +602,7 @@ static int backup_to(struct backup *b, const char *dir)
 static int prepare_dest(struct backup *b)
 {
     (void)rw_cli_make_files_private(b->dest);
-    if (rw_backup_copy_of_command(&b->copy, &b->progress))
-        return rw_cli_out_of_memory(b->cli);
+    rw_backup_copy_of_command(&b->copy, &b->progress);
     return rw_backup_prepare_folder(b->cli, &b->copy, b->dest);
 }
 

@@ -197,8 +197,7 @@ static int write_metrics(const struct backup *b, const char *path)
                   "rollway_backup_last_success_timestamp_seconds{cluster_id=\"%s\"} %" PRId64 "\n",
                   b->client->cluster->cluster_id,
                   rw_min(b->run.now.manifest.made_ms, rw_wall_ms(rw_os_env()->clock)) / 1000);
-    const int rc =
-        text.failed ? RW_E_NOMEM : rw_file_replace(rw_os_env(), path, text.p, text.n, true);
+    const int rc = rw_file_replace(rw_os_env(), path, text.p, text.n, true);
     rw_buf_deinit(&text);
     return rc ? rw_cli_fail(b->place.cli, rw_cli_exit_of(rc), NULL,
                             "the backup is made, but %s is not written: %s", path,

@@ -58,8 +58,7 @@ static int follow_topics(struct command *c, size_t *index)
 {
     struct rw_restore *r = &c->run.restore;
     size_t unfinished = SIZE_MAX;
-    if (!(c->named = rw_arena_array(c->arena, (size_t)r->args.n_topics + 1, sizeof(*c->named))))
-        return rw_cli_out_of_memory(c->cli);
+    c->named = rw_arena_array(c->arena, (size_t)r->args.n_topics + 1, sizeof(*c->named));
     int rc = rw_cluster_refresh(c->run.admin.cluster, NULL, -1, false, c->run.admin.err);
     for (int i = 0; !rc && i < r->args.n_topics; i++)
         rc = rw_history_of_topic(r, &c->history, r->args.topics[i], &c->named[i]);
@@ -116,9 +115,7 @@ static int open_generation(struct command *c)
     status = rc ? rw_backup_place_fail(&c->place, RW_BACKUP_METADATA_LOG, rc) : check_operands(c);
     if (status)
         return status;
-    if (rw_generations_later_ends(c->cli, &c->place.copy, path, &c->history.all, name,
-                                  &s->later_ends))
-        return rw_cli_out_of_memory(c->cli);
+    rw_generations_later_ends(c->cli, &c->place.copy, path, &c->history.all, name, &s->later_ends);
     if (!c->run.restore.args.no_schemas)
         s->later_schema_id = rw_generations_later_id(&c->run.client->admin, &c->place.copy, path,
                                                      &c->history.all, name);
@@ -249,7 +246,7 @@ static int show_plan(struct command *c, struct rw_restore *r)
         warn_of_newer_records(c->cli, &r->plan);
     rc = rw_restore_tell_warnings(r);
     if (!rc && c->named && r->args.n_topics == 0)
-        rc = rw_history_warn_of_recreated(r);
+        rw_history_warn_of_recreated(r);
     rc = rc ? rc : rw_restore_check_groups(r);
     return rc ? status_of(c, rc) : RW_EXIT_OK;
 }

@@ -173,9 +173,7 @@ static int preview(struct survivor *s)
     s->end = rw_remains_last(&s->log.remains);
     s->changed_ms = last_change_ms(&s->log.remains);
     s->topics = rw_meta_topics(&s->log.image, &arena, &s->n_topics);
-    if (!s->topics && s->n_topics > 0)
-        exit_code = rw_cli_out_of_memory(s->cli);
-    else if (rw_remains_reach(&s->log.remains).end == 0 && s->n_topics == 0)
+    if (rw_remains_reach(&s->log.remains).end == 0 && s->n_topics == 0)
         exit_code = rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "use another voter, or restore a backup",
                                 "the metadata log in %s is empty", s->dir);
     else if (rw_cli_json(s->cli))

@@ -787,8 +787,7 @@ static int load_chosen(struct restore *r, const struct rw_path *dest,
     if (r->backup.is_generation || all->n > 1)
         rw_cli_note(r->cli, "generation %s, number %zu of %zu", g.name.id, index + 1, all->n);
     rw_generation_tell_gaps(r->cli, &r->backup);
-    if (rw_generations_later_ends(r->cli, &r->copy, dest->s, all, &g.name, &r->later_ends))
-        return rw_cli_out_of_memory(r->cli);
+    rw_generations_later_ends(r->cli, &r->copy, dest->s, all, &g.name, &r->later_ends);
     const struct rw_admin notes = {.tell = print_note, .tell_arg = r->cli};
     r->later_id =
         wants_users ? rw_generations_later_id(&notes, &r->copy, dest->s, all, &g.name) : 0;
@@ -895,9 +894,8 @@ static int run_restore(struct rw_cli *cli)
     struct restore r = {.cli = cli, .users.arena = &arena};
     rw_arena_init(&arena, 0);
     const char *from = rw_cli_operand(cli, 0);
-    int exit_code = rw_backup_copy_of_command(&r.copy, &r.progress) ? rw_cli_out_of_memory(cli)
-                    : rw_in_bucket(from)                            ? rw_in_bucket_open(cli, from)
-                                                                    : RW_EXIT_OK;
+    rw_backup_copy_of_command(&r.copy, &r.progress);
+    int exit_code = rw_in_bucket(from) ? rw_in_bucket_open(cli, from) : RW_EXIT_OK;
     if (!exit_code)
         exit_code = restore_from(&r, from, rw_cli_operand(cli, 1));
     rw_in_bucket_close();

@@ -34,11 +34,11 @@ static int survey_log(const struct survey *s, const char *name)
     int rc = rw_replica_open_folder(&r, s->home, dir.s, s->err);
     r.end = rc ? INT64_MAX : rw_log_end(r.log);
     if (!is_coordinators)
-        rc = rw_moment_note_end(s->moment, name, r.end) ? rw_client_no_memory(s->err) : RW_OK;
+        rw_moment_note_end(s->moment, name, r.end);
     else if (!rc)
         rc = read_coordinator(s, name, &r);
     rw_replica_close(&r);
-    return rc;
+    return is_coordinators ? rc : RW_OK;
 }
 
 static int survey_logs(const struct survey *s, bool (*want)(const char *name))

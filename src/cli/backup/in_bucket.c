@@ -336,7 +336,7 @@ static int read_object(struct rw_file *f, uint64_t at, void *p, size_t n, size_t
         call.n = (size_t)(wanted < o->size - at ? wanted : o->size - at);
         rw_buf_clear(&o->bytes);
         call.into = rw_buf_extend(&o->bytes, call.n);
-        const int rc = call.into ? run_call(&call, o->path.s, call.n) : RW_E_NOMEM;
+        const int rc = run_call(&call, o->path.s, call.n);
         o->at = at;
         o->bytes.n = rc ? 0 : call.n;
         if (rc)
@@ -396,8 +396,6 @@ static int open_object(const char *path, struct rw_file **ret_file)
     static const struct rw_vfs_ops ops = {
         .close = close_object, .read_at = read_object, .size = size_of_object};
     struct object *o = rw_alloc(sizeof(*o));
-    if (!o)
-        return RW_E_NOMEM;
     *o = (struct object){.file.ops = &ops, .size = UINT64_MAX};
     snprintf(o->path.s, sizeof(o->path.s), "%s", path);
     int rc = list(path, take_size, o);
@@ -463,7 +461,7 @@ static int count_present(const char *dir, const struct rw_backup_file *files, si
 {
     struct presence p = {dir, files, rw_zalloc(n + 1), n};
     struct rw_path folder;
-    int rc = p.is_there ? rw_path_join(&folder, dir, "", NULL) : RW_E_NOMEM;
+    int rc = rw_path_join(&folder, dir, "", NULL);
     if (!rc && n > 0)
         rc = list(folder.s, see_file, &p);
     for (*ret_n = 0; !rc && p.is_there[*ret_n];)

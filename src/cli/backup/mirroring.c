@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include "backup/mirror/name_list.h"
 #include "base/human.h"
+#include "base/out_of_memory.h"
 #include "logger/process.h"
 #include "os/dial.h"
 #include "os/os.h"
@@ -43,7 +44,6 @@ static void *run_lane(void *lane)
     return NULL;
 }
 
-/* NULL: no memory. */
 static struct rw_admin *make_client(struct rw_cli_mirror *c, struct rw_mirror_client *client,
                                     const char *brokers, const struct rw_client_security *security)
 {
@@ -55,9 +55,9 @@ static struct rw_admin *make_client(struct rw_cli_mirror *c, struct rw_mirror_cl
     client->dialer.canceled_arg = c;
     client->dialer.security = security;
     client->admin.err = &client->err;
-    return rw_cluster_new(rw_os_env(), &client->dialer, &options, &client->admin.cluster)
-               ? NULL
-               : &client->admin;
+    rw_assert_allocated(
+        rw_cluster_new(rw_os_env(), &client->dialer, &options, &client->admin.cluster));
+    return &client->admin;
 }
 
 static bool start_lanes(struct rw_cli_mirror *c, const char *brokers)
@@ -68,7 +68,7 @@ static bool start_lanes(struct rw_cli_mirror *c, const char *brokers)
         struct rw_mirror_client *clients = c->of_lanes[c->n_threads];
         l->source = make_client(c, &clients[0], brokers, c->source_security);
         l->target = make_client(c, &clients[1], target->cluster->options.brokers, target->security);
-        if (!l->source || !l->target || rw_lg_start_thread(&c->threads[c->n_threads], run_lane, l))
+        if (rw_lg_start_thread(&c->threads[c->n_threads], run_lane, l))
             return false;
     }
     return true;
@@ -79,16 +79,14 @@ int rw_cli_mirror_begin(struct rw_cli_mirror *c, struct rw_cli_client *client,
 {
     struct rw_cli *cli = client->cli;
     struct rw_restore_args *args = &c->run.restore.args;
-    const int status = rw_cli_restore_begin(&c->run, client, 0, arena);
-    for (int i = 0; !status && i < rw_cli_count(cli, "exclude"); i++) {
+    rw_cli_restore_begin(&c->run, client, 0, arena);
+    for (int i = 0; i < rw_cli_count(cli, "exclude"); i++) {
         if (args->n_topics > 0)
             return rw_cli_usage(cli, "either name topics, or use --exclude");
         args->excluded = rw_name_list_join(
             rw_str(args->excluded), rw_str(rw_cli_list(cli, "exclude", i)), INT32_MAX, arena);
-        if (!args->excluded)
-            return rw_cli_out_of_memory(cli);
     }
-    return status;
+    return RW_EXIT_OK;
 }
 
 int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers, struct rw_arena *arena)
@@ -110,15 +108,14 @@ int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers, struct rw_a
         rw_mirror_recall_brokers(&c->run.admin, &c->run.restore.args, brokers, arena, &brokers);
     if (rc)
         return rw_cli_client_fail(client, rc);
-    if (!make_client(c, &c->source, brokers, c->source_security))
-        return rw_cli_out_of_memory(cli);
+    (void)make_client(c, &c->source, brokers, c->source_security);
     c->mirror.caller = &c->run.caller;
     c->mirror.source_cluster = c->source.admin.cluster;
     c->mirror.source_cluster->deadline_us = client->cluster->deadline_us;
     c->mirror.args = c->run.restore.args;
     c->mirror.args.no_groups = rw_cli_has(cli, "no-groups");
     if (rw_mirror_init(&c->mirror) || !start_lanes(c, brokers))
-        return rw_cli_out_of_memory(cli);
+        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "cannot start a thread");
     rw_progress_start(&c->run.progress, cli, c->unit, 0);
     client->dialer.canceled = show_while_waiting;
     client->dialer.canceled_arg = c;

@@ -41,8 +41,8 @@ static int report_absent(void *arg, const char *name, struct rw_log_verdict verd
     const struct search *s = arg;
     if (rw_backup_find(s->now, name)) /* it was copied, or reported when its last copy was kept */
         return RW_EXIT_OK;
-    if (!s->has_metadata && rw_backup_keep(s->now, s->before, name))
-        return rw_cli_out_of_memory(s->cli);
+    if (!s->has_metadata)
+        rw_backup_keep(s->now, s->before, name);
     return verdict.kind == RW_LOG_IS_MISSING ? report_loss(s, name, verdict.reason)
                                              : report_doubt(s, name, verdict.reason);
 }

@@ -16,22 +16,20 @@ static void show_progress(void *progress, uint64_t done)
     rw_progress_update(progress, (int64_t)done, (int64_t)done, rw_progress_now());
 }
 
-int rw_backup_copy_of_command(struct rw_backup_copy *c, struct rw_progress *progress)
+void rw_backup_copy_of_command(struct rw_backup_copy *c, struct rw_progress *progress)
 {
-    const int rc = rw_backup_copy_init(c, rw_os_env());
+    rw_backup_copy_init(c, rw_os_env());
     c->bucket = &rw_in_bucket_calls;
     c->should_stop = rw_cli_interrupted;
     c->on_progress = show_progress;
     c->arg = progress;
-    return rc;
 }
 
 int rw_backup_place_open(struct rw_cli *cli, const char *path, struct rw_backup_place *place)
 {
     size_t n = strlen(path);
     *place = (struct rw_backup_place){.cli = cli};
-    if (rw_backup_copy_of_command(&place->copy, &place->progress))
-        return rw_cli_out_of_memory(cli);
+    rw_backup_copy_of_command(&place->copy, &place->progress);
     if (n >= sizeof(place->path.s))
         return rw_cli_usage(cli, "the path of the backup is too long");
     n -= n > 1 && path[n - 1] == '/';

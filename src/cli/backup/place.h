@@ -28,7 +28,7 @@ struct rw_backup_place {
 };
 
 /* As rw_backup_copy_init(), with a command's bucket, interrupt and progress bar. */
-RW_MUST int rw_backup_copy_of_command(struct rw_backup_copy *c, struct rw_progress *progress);
+void rw_backup_copy_of_command(struct rw_backup_copy *c, struct rw_progress *progress);
 
 /* It has to be closed also when this fails. */
 int rw_backup_place_open(struct rw_cli *cli, const char *path, struct rw_backup_place *place);

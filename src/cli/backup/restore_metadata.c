@@ -35,7 +35,7 @@ static int add_to_topic(const struct rw_meta_topic *t, const struct rw_backup *m
             continue;
         all = rw_str(rw_arena_printf(list->arena, "%.*s=%.*s%s%.*s", k.name.n, k.name.p, k.value.n,
                                      k.value.p, all.n ? ";" : "", all.n, all.p));
-        rc = all.p ? rw_meta_add_config(list, &of, k.name, k.value) : RW_E_NOMEM;
+        rc = rw_meta_add_config(list, &of, k.name, k.value);
     }
     return rc || all.n == 0 ? rc : rw_meta_add_config(list, &of, RW_STR_LIT(RW_INHERITED_KEY), all);
 }

@@ -7,6 +7,7 @@
 #include "base/bisect.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "cli/log/common.h"
 #include "cli/log/replica.h"
 #include "os/os.h"
@@ -80,10 +81,7 @@ static struct rw_restore_reader *add_reader(struct rw_restore_readers *all, stru
 {
     const size_t name_n = strlen(p->partition) + 1;
     struct rw_restore_reader *r = rw_zalloc(sizeof(*r) + key.n + name_n + (size_t)p->group.n + 1);
-    if (!r || rw_map_put(&all->by_key, rw_hash(key.p, key.n), r)) {
-        rw_free(r);
-        return NULL;
-    }
+    rw_assert_allocated(rw_map_put(&all->by_key, rw_hash(key.p, key.n), r));
     r->key = rw_slice(memcpy(r + 1, key.p, key.n), key.n);
     r->partition = memcpy((char *)(r + 1) + key.n, p->partition, name_n);
     r->group = memcpy(r->partition + name_n, p->group.p, (size_t)p->group.n);
@@ -103,8 +101,8 @@ static int see_record(struct rw_restore_readers *all, const struct rw_record *re
     if (rc)
         return rc;
     struct rw_restore_reader *r = rw_map_get(&all->by_key, rw_hash(key.p, key.n), has_key, &key);
-    if (!r && !(r = add_reader(all, key, &p)))
-        return RW_E_NOMEM;
+    if (!r)
+        r = add_reader(all, key, &p);
     r->is_queue = is_queue;
     r->offset = p.offset;
     return RW_OK;
@@ -155,8 +153,6 @@ int rw_restore_readers_load(struct rw_restore_readers *all, const char *data_dir
     }
     rw_log_names_free(&names);
     all->sorted = rw_alloc_array(all->by_key.n + 1, sizeof(struct rw_restore_reader *));
-    if (!all->sorted)
-        return rw_client_no_memory(err);
     for (size_t at = 0; all->n < all->by_key.n;)
         all->sorted[all->n++] = rw_map_next(&all->by_key, &at);
     qsort(all->sorted, all->n, sizeof(struct rw_restore_reader *), by_partition);

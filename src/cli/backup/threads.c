@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "cli/backup/in_bucket.h"
 #include "config/threads.h"
 #include "os/machine.h"
@@ -132,22 +133,19 @@ static void hand_over_progress(void *arg, uint64_t done)
 }
 
 /* The brokers that were named may be gone by the time of its first task. */
-static int copy_cluster(const struct rw_cluster *c, struct rw_dialer *dialer,
-                        struct rw_cluster **ret_cluster)
+static void copy_cluster(const struct rw_cluster *c, struct rw_dialer *dialer,
+                         struct rw_cluster **ret_cluster)
 {
     struct rw_cluster_options options = c->options;
     struct rw_buf brokers = {0};
     rw_buf_printf(&brokers, "%s", options.brokers);
-    for (const struct rw_node *n = c->nodes; !brokers.failed && n < c->nodes + c->n_nodes; n++)
+    for (const struct rw_node *n = c->nodes; n < c->nodes + c->n_nodes; n++)
         rw_buf_printf(&brokers, "%s[%s]:%d", brokers.p[brokers.n - 1] == ',' ? "" : ",", n->host,
                       n->port);
     options.brokers = rw_buf_cstr(&brokers);
-    const int rc =
-        brokers.failed ? RW_E_NOMEM : rw_cluster_new(c->env, dialer, &options, ret_cluster);
-    if (!rc)
-        (*ret_cluster)->deadline_us = c->deadline_us;
+    rw_assert_allocated(rw_cluster_new(c->env, dialer, &options, ret_cluster));
+    (*ret_cluster)->deadline_us = c->deadline_us;
     rw_buf_deinit(&brokers);
-    return rc;
 }
 
 static int start_thread(struct thread *t)
@@ -175,11 +173,11 @@ static int add_thread(struct pool *p, const struct rw_admin *admin,
     t->pool = p;
     c->index = p->all.n;
     c->admin = (struct rw_admin){.err = &t->err, .tell = admin->tell, .tell_arg = admin->tell_arg};
-    int rc = rw_backup_copy_init_like(&c->copy, copy);
+    rw_backup_copy_init_like(&c->copy, copy);
     c->copy.on_progress = hand_over_progress;
     c->copy.arg = t;
-    rc = rc ? rc : copy_cluster(admin->cluster, &p->dialer, &c->admin.cluster);
-    rc = rc ? rc : start_thread(t);
+    copy_cluster(admin->cluster, &p->dialer, &c->admin.cluster);
+    const int rc = start_thread(t);
     if (rc)
         deinit_copier(c);
     else
@@ -199,8 +197,6 @@ int rw_copiers_open(struct rw_cli_client *client, const struct rw_backup_copy *c
                     struct rw_copiers **ret_all)
 {
     struct pool *p = rw_zalloc(sizeof(*p) + (size_t)n * sizeof(*p->threads));
-    if (!p)
-        return rw_cli_out_of_memory(client->cli);
     p->all.start = start_task;
     p->all.await = await_task;
     p->dialer = client->dialer;

@@ -16,8 +16,6 @@ int rw_backup_passphrase(struct rw_cli *cli, struct rw_buf *out)
     if (!path && given)
         rw_buf_add_str(out, given);
     out->n = strcspn(rw_buf_cstr(out), "\r\n");
-    if (out->failed)
-        return rw_cli_out_of_memory(cli);
     return path && out->n == 0 ? rw_cli_usage(cli, "the first line of %s is empty", path)
                                : RW_EXIT_OK;
 }

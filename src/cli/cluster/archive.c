@@ -62,8 +62,6 @@ void rw_archive_add(struct rw_buf *tar, const char *name, struct rw_slice text, 
     add_zeros(tar, BLOCK);
     if (text.n > 0)
         add_without_credentials(tar, text);
-    if (tar->failed)
-        return;
     const size_t size = tar->n - begun - BLOCK;
     (void)snprintf(h.name, sizeof(h.name), "%s", name);
     (void)snprintf(h.size, sizeof(h.size), "%011o", (unsigned)size);

@@ -1,5 +1,4 @@
-/* A tar archive (POSIX ustar) of texts, made in memory. Errors of memory are sticky in the buffer.
- */
+/* A tar archive (POSIX ustar) of texts, made in memory. */
 #pragma once
 
 #include "base/buf.h"

@@ -213,8 +213,6 @@ static int check_all(struct rw_cli *cli, struct rw_cli_client *client, struct rw
         rw_arena_reset(arena);
         rc = check_broker(&x, client->cluster->nodes[i].id);
     }
-    if (rc == RW_OK && x.obstacles.failed)
-        rc = rw_client_no_memory(&client->err);
     if (rc == RW_OK)
         tell_obstacles(&x, cli);
     rw_buf_deinit(&x.obstacles);

@@ -22,8 +22,6 @@ static int name_partitions(struct rw_cli_client *c, struct rw_arena *arena,
     for (int i = 0; i < c->cluster->n_topics; i++) /* it knows no others */
         n += c->cluster->topics[i]->n_partitions;
     struct rw_admin_partition *to = *ret_list = rw_admin_rows(arena, n, sizeof(*to));
-    if (!to)
-        return rw_client_no_memory(&c->err);
     for (int i = 0; i < c->cluster->n_topics; i++)
         for (int32_t k = 0; k < c->cluster->topics[i]->n_partitions; k++)
             *to++ = (struct rw_admin_partition){rw_str(c->cluster->topics[i]->name), .index = k};

@@ -1,4 +1,5 @@
 /* rollway cluster grow: gives what one node has stored the replicas of a cluster. */
+#include "base/out_of_memory.h"
 #include "cli/commands.h"
 
 #include <string.h>
@@ -133,8 +134,8 @@ static int grow(struct rw_survey *s)
         p->is_awaited = true;
     }
     int exit_code = rw_moves_plan_all(s);
-    if (exit_code == RW_EXIT_OK && rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena))
-        return rw_cli_client_fail(s->client, rw_client_no_memory(&s->client->err));
+    if (exit_code == RW_EXIT_OK)
+        rw_assert_allocated(rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena));
     exit_code = exit_code ? exit_code : rw_moves_check(s);
     if (exit_code != RW_EXIT_OK)
         return exit_code;

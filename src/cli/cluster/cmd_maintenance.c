@@ -73,8 +73,7 @@ static bool has_hidden_topic(struct rw_cli_client *c, int32_t broker, struct rw_
     for (int32_t d = 0; d < m->n_results; d++)
         for (int32_t i = 0; i < m->results[d].n_topics; i++) {
             const struct rw_str name = m->results[d].topics[i].name;
-            const char *text = rw_arena_cstr(arena, name);
-            if (!(text && rw_cluster_topic(c->cluster, text)) &&
+            if (!rw_cluster_topic(c->cluster, rw_arena_cstr(arena, name)) &&
                 rw_admin_topic_is_hidden(&c->admin, name, arena))
                 return true;
         }

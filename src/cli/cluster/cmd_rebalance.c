@@ -2,6 +2,7 @@
 #include "cli/commands.h"
 
 #include "admin/nodes.h"
+#include "base/out_of_memory.h"
 #include "cli/move/maintenance.h"
 #include "cli/move/moves.h"
 #include "client/admin/voters.h"
@@ -36,8 +37,8 @@ static int rebalance(struct rw_survey *s)
     int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
     if (s->lacks_topics)
         rw_cli_note(cli, "topics that this user may not describe are left as they are");
-    if (exit_code == RW_EXIT_OK && rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena))
-        return fail_with(s, rw_client_no_memory(&s->client->err));
+    if (exit_code == RW_EXIT_OK)
+        rw_assert_allocated(rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena));
     exit_code = exit_code ? exit_code : rw_moves_check(s);
     return exit_code ? exit_code : rw_moves_carry_out(s);
 }
@@ -71,10 +72,7 @@ static int mark_drained(struct rw_survey *s, const struct rw_ids *brokers, bool 
     for (int32_t i = 0; are_drained && i < brokers->n; i++)
         rw_buf_printf(&list, ",%d", brokers->id[i]);
     const char *text = list.n ? rw_arena_printf(&s->arena, "%s", rw_buf_cstr(&list) + 1) : "";
-    const bool is_whole = text && !list.failed;
     rw_buf_deinit(&list);
-    if (!is_whole)
-        return rw_client_no_memory(&s->client->err);
     s->drained = rw_str(text);
     const struct rw_setting_change change = rw_setting_becomes(
         RW_OF_ALL_BROKERS, RW_STR_LIT(RW_DRAINED_KEY), rw_str(*text ? text : NULL));

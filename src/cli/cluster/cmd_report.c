@@ -31,7 +31,6 @@ static void add_readme(struct rw_report *r)
                   r->client->cluster->cluster_id, time_text(r, now),
                   r->gaps.n ? "What is missing:" : "Every node has answered.",
                   rw_buf_cstr(&r->gaps));
-    text.failed |= r->gaps.failed;
     rw_report_add(r, -1, "README.txt", &text);
 }
 
@@ -90,8 +89,7 @@ static int collect_and_write(struct rw_cli *cli, struct rw_report *r, struct rw_
         return RW_EXIT_INTERRUPTED;
     add_readme(r);
     rw_archive_end(&r->tar);
-    if (r->tar.failed ||
-        rw_compress(RW_CODEC_GZIP, RW_LEVEL_DEFAULT, rw_slice(r->tar.p, r->tar.n), packed))
+    if (rw_compress(RW_CODEC_GZIP, RW_LEVEL_DEFAULT, rw_slice(r->tar.p, r->tar.n), packed))
         return rw_cli_out_of_memory(cli);
     const int exit_code = write_archive(cli, path, packed);
     if (exit_code != RW_EXIT_OK)

@@ -10,9 +10,7 @@ const char *rw_exam_text(struct rw_examination *x, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
-    const char *copy = rw_arena_cstr(x->arena, rw_str(text));
-    x->fatal = copy ? x->fatal : RW_E_NOMEM;
-    return copy;
+    return rw_arena_cstr(x->arena, rw_str(text));
 }
 
 const void *rw_exam_ask(struct rw_examination *x, int32_t node, struct rw_admin_request request)
@@ -27,9 +25,7 @@ const void *rw_exam_ask(struct rw_examination *x, int32_t node, struct rw_admin_
 
 void *rw_exam_array(struct rw_examination *x, int n, size_t size)
 {
-    void *p = rw_arena_array(x->arena, (size_t)n + 1, size);
-    x->fatal = p ? x->fatal : RW_E_NOMEM;
-    return p;
+    return rw_arena_array(x->arena, (size_t)n + 1, size);
 }
 
 int rw_exam_refresh(struct rw_examination *x)

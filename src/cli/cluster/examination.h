@@ -24,12 +24,12 @@ struct rw_examination {
 
 /* ---- examination.c ---- */
 
-/* In the arena. NULL: no memory, which x->fatal says too. */
+/* In the arena. */
 __attribute__((format(printf, 2, 3))) const char *rw_exam_text(struct rw_examination *x,
                                                                const char *format, ...);
 /* NULL: x->client->err says why. */
 const void *rw_exam_ask(struct rw_examination *x, int32_t node, struct rw_admin_request request);
-/* n zeroed elements. NULL: no memory, which x->fatal says too. */
+/* n zeroed elements. */
 void *rw_exam_array(struct rw_examination *x, int n, size_t size);
 /* All topics and brokers anew. */
 RW_MUST int rw_exam_refresh(struct rw_examination *x);

@@ -41,7 +41,7 @@ static void examine_disk(struct rw_examination *x, struct rw_health_facts *f,
         for (int32_t k = 0; k < b->disks->results[i].n_topics && !f->lacks_topics; k++) {
             const struct rw_str name = b->disks->results[i].topics[k].name;
             const char *text = rw_exam_text(x, "%.*s", name.n, name.p);
-            f->lacks_topics = text && !rw_cluster_topic(x->cluster, text) &&
+            f->lacks_topics = !rw_cluster_topic(x->cluster, text) &&
                               rw_admin_topic_is_hidden(&x->client->admin, name, x->arena);
         }
 }

@@ -36,9 +36,8 @@ static int call_once(struct rw_examination *x, const struct rw_describe_cluster_
     const char *host = rw_arena_cstr(x->arena, b->host);
     if (timeout_us > rw_cluster_request_us(c))
         timeout_us = rw_cluster_request_us(c);
-    int rc = host ? rw_conn_open(c->env, c->dialer, host, (uint16_t)b->port, c->options.client_id,
-                                 timeout_us, &conn, NULL)
-                  : RW_E_NOMEM;
+    int rc = rw_conn_open(c->env, c->dialer, host, (uint16_t)b->port, c->options.client_id,
+                          timeout_us, &conn, NULL);
     if (rc == RW_OK)
         rc = rw_admin_ask_over(conn, question(x, RW_WITH_FAULTS), timeout_us, &response, NULL);
     if (rc) {
@@ -77,7 +76,7 @@ static bool call_brokers(struct rw_examination *x, const answer *list)
     int64_t newest = list->metadata_offset;
     x->witness = list->controller_id; /* a broker that lives; ours name themselves */
     x->patients = rw_exam_array(x, list->n_brokers, sizeof(*x->patients));
-    for (x->n_patients = 0; x->patients && x->n_patients < list->n_brokers; x->n_patients++) {
+    for (x->n_patients = 0; x->n_patients < list->n_brokers; x->n_patients++) {
         struct rw_patient *p = &x->patients[x->n_patients];
         struct rw_client_conn *conn = call_broker(x, &list->brokers[x->n_patients], p);
         if (conn && !p->is_stranger && p->told->metadata_offset > newest) {
@@ -137,8 +136,7 @@ static void add_broker(struct rw_examination *x, struct rw_health_facts *f, int3
 void rw_exam_brokers(struct rw_examination *x, struct rw_health_facts *f)
 {
     const int room = x->n_patients + x->cluster->n_nodes + RW_HEALTH_FINDINGS_MAX;
-    if (!(f->brokers = rw_exam_array(x, room, sizeof(*f->brokers))))
-        return;
+    f->brokers = rw_exam_array(x, room, sizeof(*f->brokers));
     for (int i = 0; i < x->n_patients; i++)
         add_broker(x, f, x->patients[i].id);
     for (int i = 0; i < x->cluster->n_nodes; i++)

@@ -78,8 +78,6 @@ const struct rw_describe_configs_response *rw_exam_settings(struct rw_examinatio
                                                             struct rw_str *keys, int32_t n_keys)
 {
     struct rw_settings_query *all = rw_exam_array(x, f->n_topics, sizeof(*all));
-    if (!all)
-        return NULL;
     for (int i = 0; i < f->n_topics; i++)
         all[i] = (struct rw_settings_query){RW_OF_TOPIC(f->topics[i].name), keys, n_keys};
     return rw_exam_ask(x, x->witness, rw_build_describe_settings(x->arena, all, f->n_topics, 0));
@@ -118,15 +116,9 @@ void rw_exam_topics(struct rw_examination *x, struct rw_health_facts *f)
 {
     const struct known_moves known = find_moves(x, f);
     f->topics = rw_exam_array(x, x->cluster->n_topics, sizeof(*f->topics));
-    if (!f->topics)
-        return;
     for (int i = 0; i < x->cluster->n_topics; i++) {
         const struct rw_topic *t = x->cluster->topics[i];
         struct rw_meta_partition *states = rw_cli_replica_states(t, x->arena);
-        if (!states) {
-            x->fatal = RW_E_NOMEM;
-            return;
-        }
         rw_cli_mark_moves(t->name, t->n_partitions, known.before, states);
         rw_cli_mark_moves(t->name, t->n_partitions, known.after, states);
         f->topics[f->n_topics++] = (struct rw_health_topic){

@@ -28,8 +28,6 @@ struct inquiry {
 static bool doubt(struct inquiry *q, const char *what, const char *why)
 {
     q->verdict.doubt = rw_arena_printf(q->x.arena, "%s: %s", what, why);
-    if (!q->verdict.doubt)
-        q->x.fatal = RW_E_NOMEM;
     return false;
 }
 
@@ -135,7 +133,7 @@ static bool sees_all_topics(struct inquiry *q)
     for (int32_t d = 0; d < m->n_results; d++)
         for (int32_t i = 0; i < m->results[d].n_topics; i++) {
             const char *name = rw_arena_cstr(q->x.arena, m->results[d].topics[i].name);
-            const struct rw_topic *t = name ? rw_cluster_topic(q->x.cluster, name) : NULL;
+            const struct rw_topic *t = rw_cluster_topic(q->x.cluster, name);
             if ((!t || t->n_partitions == 0) &&
                 rw_admin_topic_is_hidden(&q->x.client->admin, m->results[d].topics[i].name,
                                          q->x.arena))
@@ -155,7 +153,7 @@ static bool take_topic(struct inquiry *q, const struct rw_metadata_response_topi
     t->name = rw_exam_text(&q->x, "%.*s", from->name.n, from->name.p);
     t->partitions = rw_exam_array(&q->x, from->n_partitions, sizeof(*t->partitions));
     t->n_partitions = from->n_partitions;
-    for (int32_t i = 0; t->partitions && i < t->n_partitions; i++) {
+    for (int32_t i = 0; i < t->n_partitions; i++) {
         const struct rw_metadata_response_partition *p = &from->partitions[i];
         if (p->partition_index < 0 || p->partition_index >= t->n_partitions)
             return doubt(q, "a topic is not described", "some of its partitions are left out");
@@ -176,7 +174,8 @@ static bool ask_topics(struct inquiry *q)
         rw_exam_ask(&q->x, q->x.witness, rw_build_describe_topics(q->x.arena, NULL, -1, false));
     if (!m)
         return doubt(q, "the topics cannot be listed", q->x.client->err.text);
-    bool fine = (f->topics = rw_exam_array(&q->x, m->n_topics, sizeof(*f->topics)));
+    bool fine = true;
+    f->topics = rw_exam_array(&q->x, m->n_topics, sizeof(*f->topics));
     for (; fine && f->n_topics < m->n_topics; f->n_topics++)
         fine = take_topic(q, &m->topics[f->n_topics], &f->topics[f->n_topics]);
     return fine;

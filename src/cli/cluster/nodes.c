@@ -29,9 +29,8 @@ static int cannot(const struct rw_local_nodes *l, const char *path, int code)
 static int write_text(const struct rw_local_nodes *l, const char *path, struct rw_buf *take_text)
 {
     struct rw_file *f = NULL;
-    int rc = take_text->failed ? RW_E_NOMEM
-                               : rw_vfs_open(rw_os_env()->vfs, path,
-                                             RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC, &f);
+    int rc =
+        rw_vfs_open(rw_os_env()->vfs, path, RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC, &f);
     if (!rc)
         rc = rw_file_write_at(f, 0, take_text->p, take_text->n);
     rw_file_close(f);

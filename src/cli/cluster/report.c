@@ -25,7 +25,6 @@ void rw_report_add(struct rw_report *r, int32_t node, const char *name, struct r
     else
         snprintf(path, sizeof(path), RW_REPORT_FOLDER "/node-%d/%s", node, name);
     rw_archive_add(&r->tar, path, rw_slice(text->p, text->n), r->time_s);
-    r->tar.failed |= text->failed;
     rw_buf_deinit(text);
 }
 

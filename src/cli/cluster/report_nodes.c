@@ -120,7 +120,7 @@ static void visit_broker(struct rw_report *r, const struct rw_describe_cluster_r
     struct visit v = {r, .node = b->broker_id};
     const char *host = rw_arena_cstr(r->arena, b->host);
     rw_report_allow(r, INT64_C(3) * ANSWER_US);
-    if (!host || b->port <= 0) {
+    if (b->port <= 0) {
         rw_report_gap(r, false, "node %d does not respond: it has no address for this client",
                       v.node);
         return;

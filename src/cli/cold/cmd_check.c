@@ -171,8 +171,6 @@ static int run_cold_check(struct rw_cli *cli)
 {
     struct check *c = rw_zalloc(sizeof(*c));
     uint64_t name;
-    if (!c)
-        return rw_cli_out_of_memory(cli);
     rw_os_env()->rand->fill(rw_os_env()->rand, c->bytes, sizeof(c->bytes));
     memcpy(&name, c->bytes, sizeof(name));
     snprintf(c->key, sizeof(c->key), "check/%016" PRIx64, name);

@@ -50,9 +50,7 @@ static int add_ends(const char *data_dir, const struct rw_meta_topic *t,
     }
     const char *value = rw_arena_printf(list->arena, "%.*s", (int)fitting, rw_buf_cstr(&ends));
     if (!rc)
-        rc = value && !ends.failed
-                 ? rw_meta_add_config(list, &topic, RW_STR_LIT(RW_RESTORED_ENDS_KEY), rw_str(value))
-                 : RW_E_NOMEM;
+        rc = rw_meta_add_config(list, &topic, RW_STR_LIT(RW_RESTORED_ENDS_KEY), rw_str(value));
     rw_buf_deinit(&ends);
     return rc;
 }

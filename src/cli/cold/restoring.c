@@ -29,8 +29,8 @@ static void show_progress(void *arg, int64_t offsets, int64_t total)
     rw_progress_update(&c->progress, offsets, 0, rw_progress_now());
 }
 
-int rw_cli_restore_begin(struct rw_cli_restore *c, struct rw_cli_client *client, int first_topic,
-                         struct rw_arena *arena)
+void rw_cli_restore_begin(struct rw_cli_restore *c, struct rw_cli_client *client, int first_topic,
+                          struct rw_arena *arena)
 {
     struct rw_cli *cli = client->cli;
     const int n_topics = rw_cli_operand_count(cli) - first_topic;
@@ -41,13 +41,10 @@ int rw_cli_restore_begin(struct rw_cli_restore *c, struct rw_cli_client *client,
         .caller = {&c->admin, print_fault,
                    .tell_progress = rw_cli_json(cli) ? NULL : show_progress},
         .restore.caller = &c->caller};
-    if (!topics)
-        return rw_cli_out_of_memory(cli);
     for (int i = 0; i < n_topics; i++)
         topics[i] = rw_cli_operand(cli, first_topic + i);
     c->restore.args =
         (struct rw_restore_args){topics, n_topics, .no_schemas = rw_cli_has(cli, "no-schemas")};
-    return RW_EXIT_OK;
 }
 
 int rw_cli_restore_read_replicas(struct rw_cli_restore *c)
@@ -64,8 +61,8 @@ int rw_cli_restore_init(struct rw_cli_restore *c, struct rw_cli_client *client, 
                         struct rw_arena *arena)
 {
     struct rw_restore_args *args = &c->restore.args;
-    int status = rw_cli_restore_begin(c, client, first_topic, arena);
-    status = status ? status : rw_cli_restore_read_replicas(c);
+    rw_cli_restore_begin(c, client, first_topic, arena);
+    const int status = rw_cli_restore_read_replicas(c);
     args->no_acls = rw_cli_has(client->cli, "no-acls");
     args->replaces = rw_cli_has(client->cli, "replace");
     args->takes_over = rw_cli_has(client->cli, "take-over");

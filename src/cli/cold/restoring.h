@@ -15,8 +15,8 @@ struct rw_cli_restore {
 };
 
 /* These return an exit code. This one reads --no-schemas, and the topics from this operand on. */
-int rw_cli_restore_begin(struct rw_cli_restore *c, struct rw_cli_client *client, int first_topic,
-                         struct rw_arena *arena);
+void rw_cli_restore_begin(struct rw_cli_restore *c, struct rw_cli_client *client, int first_topic,
+                          struct rw_arena *arena);
 int rw_cli_restore_read_replicas(struct rw_cli_restore *c);
 /* Both, and the other options that `cluster restore` and `cold restore` share. */
 int rw_cli_restore_init(struct rw_cli_restore *c, struct rw_cli_client *client, int first_topic,

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/murmur2.h"
+#include "base/out_of_memory.h"
 #include "cli/dlq/frameworks.h"
 #include "cli/dlq/sources.h"
 #include "client/admin/one_topic.h"
@@ -206,15 +207,11 @@ static struct counter *counter_of(struct replay *r, const char *topic, int32_t p
     for (int i = 0; i < r->n_counters; i++)
         if (r->counters[i].partition == partition && strcmp(r->counters[i].topic, topic) == 0)
             return &r->counters[i];
-    struct counter *grown =
-        rw_realloc_array(r->counters, (size_t)r->n_counters + 1, sizeof(*grown));
-    if (!grown)
-        return NULL;
-    r->counters = grown;
-    grown[r->n_counters] =
+    r->counters = rw_realloc_array(r->counters, (size_t)r->n_counters + 1, sizeof(*r->counters));
+    r->counters[r->n_counters] =
         (struct counter){.partition = partition, .retention_ms = retention_of(r, topic)};
-    snprintf(grown[r->n_counters].topic, sizeof(grown->topic), "%s", topic);
-    return &grown[r->n_counters++];
+    snprintf(r->counters[r->n_counters].topic, sizeof(r->counters->topic), "%s", topic);
+    return &r->counters[r->n_counters++];
 }
 
 /* Retention goes by timestamps: a replay must have at least half of it left to be consumed in. */
@@ -229,18 +226,17 @@ static int end_round(struct replay *r)
 {
     if (r->n_round == 0)
         return RW_OK;
-    int rc = rw_producer_flush(r->producer, &r->client->err), noted = RW_OK;
-    for (int i = 0; i < r->n_round && !noted; i++) {
+    int rc = rw_producer_flush(r->producer, &r->client->err);
+    for (int i = 0; i < r->n_round; i++) {
         const struct sent *s = &r->round[i];
         r->done += s->acknowledged;
         r->failed += !s->acknowledged;
         if (s->acknowledged)
-            noted = rw_dead_replayed_add(&r->progress, s->partition, s->offset);
+            rw_dead_replayed_add(&r->progress, s->partition, s->offset);
     }
     r->n_round = 0;
     r->round_bytes = 0;
-    if (!noted)
-        noted = rw_dead_replayed_save(&r->progress);
+    const int noted = rw_dead_replayed_save(&r->progress);
     if (noted)
         return rw_client_fail(&r->client->err, noted,
                               "could not save the replay progress in %s: %s", r->progress.path,
@@ -260,8 +256,6 @@ static int send_letter(struct replay *r, const struct rw_dead_letter *l, const c
     struct rw_record record = {.timestamp = l->timestamp, .key = l->key, .value = l->value};
     size_t n = target_headers(r, l, count);
     struct counter *counter = counter_of(r, topic, partition);
-    if (!counter)
-        return rw_client_no_memory(&r->client->err);
     const bool is_expiring = expires_soon(counter, l->timestamp, now_ms);
     r->expiring += is_expiring;
     if ((is_expiring || counter->retention_ms == RETENTION_UNKNOWN) && gives_new_time(r)) {
@@ -483,9 +477,8 @@ static int replay_place(struct replay *r)
     int rc = rw_cluster_connect(r->client->cluster, &r->client->err);
     if (!rc)
         rc = open_progress(r);
-    if (!rc && rw_producer_new(r->target.cluster, &o, &r->producer) != RW_OK)
-        rc = rw_client_no_memory(&r->client->err);
     if (!rc) {
+        rw_assert_allocated(rw_producer_new(r->target.cluster, &o, &r->producer));
         rc = rw_dead_read(&r->place, &all, replay_letter, r);
         /* What was sent before a mistake or a signal is seen through, and noted. */
         struct rw_client_err first = r->client->err;
@@ -533,9 +526,7 @@ static int replay_with_client(struct rw_cli *cli, struct rw_cli_client *c, struc
     }
     r.headers = rw_alloc_array(RW_DEAD_HEADERS_MAX + 2, sizeof(*r.headers));
     r.round = rw_alloc_array(ROUND, sizeof(*r.round));
-    int rc = r.headers && r.round
-                 ? rw_dead_open(&r.place, c, places.topics.v[0], rw_dead_dir(&places, 0))
-                 : rw_client_no_memory(&r.client->err);
+    int rc = rw_dead_open(&r.place, c, places.topics.v[0], rw_dead_dir(&places, 0));
     if (!rc)
         rc = replay_place(&r);
     if (rc)

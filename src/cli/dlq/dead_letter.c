@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "base/units.h"
 #include "cli/dlq/frameworks.h"
 #include "os/os.h"
@@ -83,12 +84,11 @@ static int log_offsets(struct rw_dead_place *p)
     return rc ? log_fail(p->client, NULL, rc) : RW_OK;
 }
 
-static int make_room(struct rw_dead_place *p, int32_t n)
+static void make_room(struct rw_dead_place *p, int32_t n)
 {
     p->n_partitions = n;
     p->starts = rw_alloc_array((size_t)n + 1, sizeof(*p->starts));
     p->ends = rw_alloc_array((size_t)n + 1, sizeof(*p->ends));
-    return p->starts && p->ends ? RW_OK : rw_client_no_memory(&p->client->err);
 }
 
 static int list(struct rw_dead_place *p, struct rw_topic *t, int64_t when, int64_t *ret)
@@ -103,14 +103,14 @@ int rw_dead_open(struct rw_dead_place *p, struct rw_cli_client *client, const ch
     struct rw_topic *t;
     *p = (struct rw_dead_place){.client = client, .topic = topic, .log_dir = log_dir};
     if (log_dir) {
-        int rc = make_room(p, 1);
-        return rc ? rc : log_offsets(p);
+        make_room(p, 1);
+        return log_offsets(p);
     }
     int rc = rw_cluster_get_topic(client->cluster, topic, false, &t, &client->err);
-    if (!rc)
-        rc = make_room(p, t->n_partitions);
-    if (!rc)
-        rc = list(p, t, RW_OFFSET_EARLIEST, p->starts);
+    if (rc)
+        return rc;
+    make_room(p, t->n_partitions);
+    rc = list(p, t, RW_OFFSET_EARLIEST, p->starts);
     return rc ? rc : list(p, t, RW_OFFSET_LATEST, p->ends);
 }
 
@@ -208,8 +208,7 @@ static int read_topic(struct reading *r)
     int open = 0;
     rw_consumer_options_init(&o);
     o.read_committed = true; /* what a transaction took back is no dead letter */
-    if (rw_consumer_new(c->cluster, &o, &consumer) != RW_OK)
-        return rw_client_no_memory(&c->err);
+    rw_assert_allocated(rw_consumer_new(c->cluster, &o, &consumer));
     int rc = RW_OK;
     for (int32_t i = 0; i < r->place->n_partitions && !rc; i++) {
         rc = rw_consumer_assign(consumer, r->place->topic, i, r->from[i], &c->err);
@@ -289,9 +288,7 @@ int rw_dead_read(struct rw_dead_place *p, const struct rw_offset_range *range,
     struct reading r = {.place = p, .each = each, .arg = arg};
     int64_t *work = rw_alloc_array(n * 4 + 1, sizeof(*work));
     r.headers = rw_alloc_array(RW_DEAD_HEADERS_MAX, sizeof(*r.headers));
-    int rc = work && r.headers ? RW_OK : rw_client_no_memory(&p->client->err);
-    if (!rc)
-        rc = find_times(p, range->from, work + 2 * n);
+    int rc = find_times(p, range->from, work + 2 * n);
     if (!rc)
         rc = find_times(p, range->to, work + 3 * n);
     for (int32_t i = 0; i < p->n_partitions && !rc; i++) {

@@ -67,7 +67,7 @@ struct rw_dead_replayed {
 /* Reads the file, and keeps others from it. RW_E_LOCKED; RW_E_CORRUPT, and what the system says. */
 RW_MUST int rw_dead_replayed_open(struct rw_dead_replayed *p, const char *path);
 bool rw_dead_replayed_has(const struct rw_dead_replayed *p, int32_t partition, int64_t offset);
-RW_MUST int rw_dead_replayed_add(struct rw_dead_replayed *p, int32_t partition, int64_t offset);
+void rw_dead_replayed_add(struct rw_dead_replayed *p, int32_t partition, int64_t offset);
 /* Durable when it returns. */
 RW_MUST int rw_dead_replayed_save(struct rw_dead_replayed *p);
 /* Up to where everything from `start` on was replayed. */

@@ -32,23 +32,19 @@ bool rw_dead_replayed_has(const struct rw_dead_replayed *p, int32_t partition, i
     return i < p->n && p->at[i].partition == partition && p->at[i].from <= offset;
 }
 
-static int insert(struct rw_dead_replayed *p, size_t i, struct rw_dead_range range)
+static void insert(struct rw_dead_replayed *p, size_t i, struct rw_dead_range range)
 {
-    struct rw_dead_range *at = rw_array_grow(p->at, p->n, &p->cap, sizeof(*at));
-    if (!at)
-        return RW_E_NOMEM;
-    p->at = at;
-    memmove(at + i + 1, at + i, (p->n - i) * sizeof(*at));
-    at[i] = range;
+    p->at = rw_array_grow(p->at, p->n, &p->cap, sizeof(*p->at));
+    memmove(p->at + i + 1, p->at + i, (p->n - i) * sizeof(*p->at));
+    p->at[i] = range;
     p->n++;
-    return RW_OK;
 }
 
-int rw_dead_replayed_add(struct rw_dead_replayed *p, int32_t partition, int64_t offset)
+void rw_dead_replayed_add(struct rw_dead_replayed *p, int32_t partition, int64_t offset)
 {
     size_t i = place_of(p, partition, offset);
     if (rw_dead_replayed_has(p, partition, offset))
-        return RW_OK;
+        return;
     bool before = i > 0 && p->at[i - 1].partition == partition && p->at[i - 1].to == offset - 1;
     bool after = i < p->n && p->at[i].partition == partition && p->at[i].from == offset + 1;
     if (before && after) {
@@ -60,9 +56,8 @@ int rw_dead_replayed_add(struct rw_dead_replayed *p, int32_t partition, int64_t 
     } else if (after) {
         p->at[i].from = offset;
     } else {
-        return insert(p, i, (struct rw_dead_range){partition, offset, offset});
+        insert(p, i, (struct rw_dead_range){partition, offset, offset});
     }
-    return RW_OK;
 }
 
 int64_t rw_dead_replayed_until(const struct rw_dead_replayed *p, int32_t partition, int64_t start)
@@ -89,9 +84,7 @@ static int parse(struct rw_dead_replayed *p, struct rw_buf *text)
         if (last && (r.partition < last->partition ||
                      (r.partition == last->partition && r.from <= last->to)))
             return RW_E_CORRUPT;
-        int rc = insert(p, p->n, r);
-        if (rc)
-            return rc;
+        insert(p, p->n, r);
         at += used + 1;
     }
     return RW_OK;
@@ -128,7 +121,7 @@ int rw_dead_replayed_save(struct rw_dead_replayed *p)
     for (size_t i = 0; i < p->n; i++)
         rw_buf_printf(&text, "%" PRId32 " %" PRId64 " %" PRId64 "\n", p->at[i].partition,
                       p->at[i].from, p->at[i].to);
-    int rc = text.failed ? RW_E_NOMEM : rw_file_replace(rw_os_env(), p->path, text.p, text.n, true);
+    int rc = rw_file_replace(rw_os_env(), p->path, text.p, text.n, true);
     rw_buf_deinit(&text);
     return rc;
 }

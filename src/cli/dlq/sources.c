@@ -33,10 +33,10 @@ static bool any(const char *name)
 static int add_logs(struct rw_cli *cli, const char *dir, struct rw_dead_places *to)
 {
     struct log_names names;
-    int rc = rw_log_names(dir, any, &names);
+    const int rc = rw_log_names(dir, any, &names);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
-    for (size_t i = 0; i < names.n && !rc; i++) {
+    for (size_t i = 0; i < names.n; i++) {
         char topic[256];
         int32_t number;
         struct rw_path path;
@@ -44,9 +44,8 @@ static int add_logs(struct rw_cli *cli, const char *dir, struct rw_dead_places *
             !rw_name_partition(names.at[i], topic, &number) || !wanted(cli, topic) ||
             rw_path_join(&path, dir, names.at[i], NULL) || !rw_log_is_log_dir(path.s))
             continue;
-        rc = rw_name_list_add(&to->topics, topic);
-        if (!rc)
-            rc = rw_name_list_add(&to->dirs, path.s);
+        rw_name_list_add(&to->topics, topic);
+        rw_name_list_add(&to->dirs, path.s);
     }
     rw_log_names_free(&names);
     return rc;
@@ -89,9 +88,8 @@ static int from_cluster(struct rw_cli_client *c, struct rw_dead_places *to)
     int exit_code = rw_cli_topics(c, 0, false, false, &all);
     bool named = rw_cli_operand_count(c->cli) > 0;
     for (int i = 0; i < all.n && !exit_code; i++)
-        if ((named || has_dead_letter_name(all.v[i])) &&
-            rw_name_list_add(&to->topics, all.v[i]) != RW_OK)
-            exit_code = rw_cli_out_of_memory(c->cli);
+        if (named || has_dead_letter_name(all.v[i]))
+            rw_name_list_add(&to->topics, all.v[i]);
     rw_name_list_deinit(&all);
     return exit_code;
 }

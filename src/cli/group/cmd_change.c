@@ -33,7 +33,7 @@ static int select_topic(struct rw_cli_client *client, const char *text, struct r
     const char *topic = rw_arena_cstr(arena, name);
     struct rw_int_list given = {NULL, 0};
     struct rw_topic *t = NULL;
-    int rc = topic ? RW_OK : rw_client_no_memory(&client->err);
+    int rc = RW_OK;
     if (name.n == 0 || (text[name.n] && !rw_parse_partitions(text + name.n + 1, &given)))
         rc = rw_client_fail(&client->err, RW_E_INVAL,
                             "--topic must be TOPIC or TOPIC:0,2,5-7, not \"%s\"", text);
@@ -45,8 +45,8 @@ static int select_topic(struct rw_cli_client *client, const char *text, struct r
             rc = rw_client_fail(&client->err, RW_E_NOT_FOUND,
                                 "topic %s has no partition %d (it has %d)", topic, partition,
                                 t->n_partitions);
-        else if (!rw_positions_add(list, arena, name, partition))
-            rc = rw_client_no_memory(&client->err);
+        else
+            (void)rw_positions_add(list, arena, name, partition);
     }
     rw_free(given.v);
     return rc;

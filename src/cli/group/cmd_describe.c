@@ -10,8 +10,6 @@
 #include "client/admin/group_list.h"
 #include "client/lag.h"
 
-#define LIST_MEMORY (1u << 30)
-
 /* Numbers that are not known are -1: "-" in tables, null in JSON. */
 struct report {
     struct rw_described_group group;
@@ -132,7 +130,7 @@ static void print_table(struct rw_cli *cli, struct rw_table *t)
 {
     if (t->n_cells > 0 && rw_cli_out(cli)->n > 0 && !rw_cli_plain(cli))
         rw_buf_add_u8(rw_cli_out(cli), '\n');
-    if (t->n_cells > 0 || t->cells.failed)
+    if (t->n_cells > 0)
         rw_cli_print_table(cli, t);
     rw_table_deinit(t);
 }
@@ -258,7 +256,6 @@ static int list_groups(struct rw_cli *cli, struct rw_cli_client *client, struct 
     struct rw_group_list l;
     if (state && !is_a_state(state))
         return rw_cli_usage(cli, "--state must be one of " STATES ", not '%s'", state);
-    arena->limit = LIST_MEMORY;
     int rc = rw_group_list_ask(client->cluster, arena, &l, &client->err);
     if (rc == RW_OK && state)
         keep_in_state(&l, state);
@@ -277,7 +274,6 @@ static int list_groups(struct rw_cli *cli, struct rw_cli_client *client, struct 
 static int describe_group(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     struct report r = {.group.name = rw_cli_operand(cli, 0)};
-    arena->limit = LIST_MEMORY;
     int rc = fill_report(client, arena, &r);
     if (rc != RW_OK)
         return rw_cli_client_fail(client, rc);

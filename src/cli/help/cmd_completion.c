@@ -128,7 +128,7 @@ static void offer_groups(struct rw_cli *cli, struct rw_cluster *cluster, const c
     struct rw_group_list list;
     struct rw_client_err err;
     struct rw_arena arena;
-    rw_arena_init(&arena, RW_GROUP_CALL_MEMORY);
+    rw_arena_init(&arena, 0);
     if (rw_group_list_ask(cluster, &arena, &list, &err) == RW_OK)
         for (int i = 0; i < list.n; i++)
             if (strncmp(list.groups[i].name, word, strlen(word)) == 0 &&

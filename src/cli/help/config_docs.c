@@ -234,7 +234,6 @@ static void man_entry(struct rw_buf *out, const struct rw_config_key *k)
         rw_man_escape(out, k->synonyms[s].name);
     }
     rw_buf_add_str(out, k->synonyms[0].name ? ".\n\n" : "\n\n");
-    out->failed |= text.failed;
     rw_buf_deinit(&text);
 }
 

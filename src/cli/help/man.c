@@ -166,7 +166,7 @@ bool rw_man_page(struct rw_buf *out, const struct rw_command_row *table, const c
                 examples(out, row->command);
     }
     rw_buf_add_str(out, "# SEE ALSO\n\n*rollway*(1)\n");
-    return !out->failed;
+    return true;
 }
 
 void rw_man_pages(struct rw_buf *out, const struct rw_command_row *table)

@@ -319,9 +319,9 @@ static int dump_snapshot(struct dump *d, struct rw_slice v)
         rw_json_finish(&j);
     }
     rw_producers_deinit(&ps);
-    if (rc && rc != RW_E_NOMEM)
-        rc = damaged(d, 0, "not an intact producer snapshot of version 1");
-    return rc == RW_E_NOMEM ? rc : RW_OK;
+    if (rc)
+        damaged(d, 0, "not an intact producer snapshot of version 1");
+    return RW_OK;
 }
 
 /* ---- objects of cold storage ---- */

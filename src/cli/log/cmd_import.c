@@ -109,8 +109,8 @@ static int add_line(struct import *m, const char *line, size_t n)
             return exit_code;
     }
     /* Decoding takes up to twice the line's length: enough for every line this batch may get. */
-    if (m->n == 0 && !rw_buf_reserve(&m->text, 2 * (n > BATCH_BYTES ? n : BATCH_BYTES) + CHUNK))
-        return rw_cli_out_of_memory(m->cli);
+    if (m->n == 0)
+        (void)rw_buf_reserve(&m->text, 2 * (n > BATCH_BYTES ? n : BATCH_BYTES) + CHUNK);
     return m->json ? add_json(m, line, n) : add_text(m, line, n);
 }
 
@@ -137,10 +137,7 @@ static int take_lines(struct import *m, struct rw_buf *pending, bool at_end)
 static ssize_t read_some(struct rw_buf *pending, int in)
 {
     struct pollfd fd = {.fd = in, .events = POLLIN};
-    if (!rw_buf_reserve(pending, CHUNK)) {
-        errno = ENOMEM;
-        return -1;
-    }
+    (void)rw_buf_reserve(pending, CHUNK);
     while (!rw_cli_interrupted()) {
         /* With a limit: a signal may come just before the wait begins. */
         int ready = poll(&fd, 1, WAIT_MS);
@@ -219,15 +216,10 @@ static int run_import(struct rw_cli *cli)
         return rw_cli_fail(cli, errno == ENOENT ? RW_EXIT_NOT_FOUND : RW_EXIT_FAILED, NULL,
                            "%s: %s", file, strerror(errno));
     struct import *m = rw_zalloc(sizeof(*m));
-    int exit_code;
-    if (!m) {
-        exit_code = rw_cli_out_of_memory(cli);
-    } else {
-        m->cli = cli;
-        m->json = json;
-        exit_code = import_from(cli, m, rw_cli_operand(cli, 0), in);
-        rw_buf_deinit(&m->text);
-    }
+    m->cli = cli;
+    m->json = json;
+    const int exit_code = import_from(cli, m, rw_cli_operand(cli, 0), in);
+    rw_buf_deinit(&m->text);
     rw_free(m);
     if (in != STDIN_FILENO)
         close(in);

@@ -22,12 +22,9 @@ static int add_name(void *arg, const char *name)
     struct log_names *l = g->names;
     if (!g->want(name))
         return RW_OK;
-    char **at = rw_array_grow(l->at, l->n, &l->cap, sizeof(*at));
-    if (!at)
-        return RW_E_NOMEM;
-    l->at = at;
-    l->at[l->n] = rw_strdup(name);
-    return l->at[l->n] ? (l->n++, RW_OK) : RW_E_NOMEM;
+    l->at = rw_array_grow(l->at, l->n, &l->cap, sizeof(*l->at));
+    l->at[l->n++] = rw_strdup(name);
+    return RW_OK;
 }
 
 int rw_log_names(const char *dir, bool (*want)(const char *name), struct log_names *ret)

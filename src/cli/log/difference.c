@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 #include "base/map.h"
+#include "base/out_of_memory.h"
 
 /* The latest record of a key that only this side has, or the open transaction of a producer. */
 struct orphan {
@@ -67,14 +68,15 @@ static struct orphan *find_orphan(const struct rw_map *m, uint64_t id)
     return rw_map_get(m, rw_hash(&id, sizeof(id)), has_id, &id);
 }
 
-/* NULL: no memory. */
 static struct orphan *find_or_add(struct side *s, struct rw_map *m, uint64_t id)
 {
     struct orphan *o = find_orphan(m, id);
-    if (o || !(o = rw_arena_alloc(&s->arena, sizeof(*o))))
+    if (o)
         return o;
+    o = rw_arena_alloc(&s->arena, sizeof(*o));
     *o = (struct orphan){.id = id, .offset = -1};
-    return rw_map_put(m, rw_hash(&id, sizeof(id)), o) ? NULL : o;
+    rw_assert_allocated(rw_map_put(m, rw_hash(&id, sizeof(id)), o));
+    return o;
 }
 
 static uint64_t key_of(const struct side *s)
@@ -96,13 +98,12 @@ static void end_transaction(struct side *s)
         t->next = NULL;
 }
 
-/* False: no memory. */
-static bool note_record(struct side *s, bool is_orphan)
+static void note_record(struct side *s, bool is_orphan)
 {
     const struct rw_batch *b = &s->records.batch;
     if (rw_batch_is_control(b)) {
         end_transaction(s);
-        return true;
+        return;
     }
     is_orphan &= s->record.value.p && s->record.key.p;
     struct orphan *o =
@@ -110,14 +111,11 @@ static bool note_record(struct side *s, bool is_orphan)
     if (o)
         o->offset = is_orphan ? s->record.offset : -1;
     if (!o || !is_orphan || !(b->attributes & RW_ATTR_TRANSACTIONAL))
-        return o || !is_orphan;
+        return;
     struct orphan *t = find_or_add(s, &s->transactions, (uint64_t)b->producer_id);
     struct orphan *member = rw_arena_alloc(&s->arena, sizeof(*member));
-    if (!t || !member)
-        return false;
     *member = (struct orphan){o->id, o->offset, .next = t->next};
     t->next = member;
-    return true;
 }
 
 static int lacks(const struct side *other, const struct side *s, int64_t offset,
@@ -147,7 +145,8 @@ static int pass_lone_record(struct side *s, struct side *other, bool are_compact
         return lacks(other, s, s->record.offset, err);
     if (replaced) /* by a record that the other has yet to get */
         replaced->offset = -1;
-    return note_record(s, is_covered) ? advance(s, 0, err) : rw_client_no_memory(err);
+    note_record(s, is_covered);
+    return advance(s, 0, err);
 }
 
 static int walk(struct side *a, struct side *b, bool are_compacted, struct rw_client_err *err)
@@ -158,18 +157,22 @@ static int walk(struct side *a, struct side *b, bool are_compacted, struct rw_cl
     if (!rc)
         rc = advance(b, from, err);
     while (!rc && !(a->is_at_end && b->is_at_end)) {
-        if (b->is_at_end || (!a->is_at_end && a->record.offset < b->record.offset))
+        if (b->is_at_end || (!a->is_at_end && a->record.offset < b->record.offset)) {
             rc = pass_lone_record(a, b, are_compacted, err);
-        else if (a->is_at_end || b->record.offset < a->record.offset)
+        } else if (a->is_at_end || b->record.offset < a->record.offset) {
             rc = pass_lone_record(b, a, are_compacted, err);
-        else if (!is_same_record(a, b))
+        } else if (!is_same_record(a, b)) {
             rc = rw_client_fail(err, RW_E_CORRUPT,
                                 "%s and %s have different records at offset %" PRId64,
                                 a->reader->name, b->reader->name, a->record.offset);
-        else if (are_compacted && !(note_record(a, false) && note_record(b, false)))
-            rc = rw_client_no_memory(err);
-        else if (!(rc = advance(a, 0, err)))
-            rc = advance(b, 0, err);
+        } else {
+            if (are_compacted) {
+                note_record(a, false);
+                note_record(b, false);
+            }
+            if (!(rc = advance(a, 0, err)))
+                rc = advance(b, 0, err);
+        }
     }
     if (!rc)
         rc = check_orphans(a, b, err);

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include "base/order.h"
+#include "base/out_of_memory.h"
 #include "cli/log/objects.h"
 #include "cli/record/record_json.h"
 #include "log/txn_index.h"
@@ -68,16 +69,15 @@ static int export_block(struct rw_object_file *f, struct export *x, size_t i)
     return exit_code;
 }
 
-static int take_aborted(const struct rw_cold_head *head, struct rw_txn_index *out)
+static void take_aborted(const struct rw_cold_head *head, struct rw_txn_index *out)
 {
-    int rc = RW_OK;
     out->n = 0;
-    for (size_t i = 0; !rc && i < head->n_aborted; i++) {
+    for (size_t i = 0; i < head->n_aborted; i++) {
         const struct rw_cold_aborted a = rw_cold_head_aborted(head, i);
-        rc = rw_txn_index_add(out, &(struct rw_aborted_txn){a.producer_id, a.first_offset,
-                                                            a.last_offset, a.last_stable});
+        rw_assert_allocated(
+            rw_txn_index_add(out, &(struct rw_aborted_txn){a.producer_id, a.first_offset,
+                                                           a.last_offset, a.last_stable}));
     }
-    return rc;
 }
 
 static int export_object(struct rw_object_file *f, void *arg)
@@ -91,8 +91,8 @@ static int export_object(struct rw_object_file *f, void *arg)
                             "no intact object here has the offsets %" PRId64 "-%" PRId64, x->next,
                             name->from - 1);
     x->next = rw_max(x->next, name->from);
-    if (rw_cli_has(f->cli, "read-committed") && take_aborted(head, &x->aborted))
-        return rw_cli_fail(f->cli, rw_cli_exit_of(RW_E_NOMEM), NULL, "out of memory");
+    if (rw_cli_has(f->cli, "read-committed"))
+        take_aborted(head, &x->aborted);
     for (size_t i = rw_cold_find_time(head, x->next, x->from_ms);
          i < head->n_blocks && !x->is_done && !rw_cli_interrupted(); i++)
         worst = (int)rw_max(worst, export_block(f, x, i));

@@ -44,8 +44,7 @@ bool rw_objects_are_at(const char *path)
 static int read_range(struct rw_object_file *f, uint64_t at, size_t n, struct rw_buf *out)
 {
     rw_buf_clear(out);
-    if (!rw_buf_reserve(out, n))
-        return RW_E_NOMEM;
+    (void)rw_buf_reserve(out, n);
     const int rc = rw_file_read_at(f->file, at, out->p, n, &out->n);
     return !rc && out->n < n ? RW_E_SHORT : rc;
 }

@@ -73,7 +73,7 @@ static int read_folder(struct rw_replica_reader *r, struct rw_client_err *err)
         return fail_at(r, rc, rw_code_text(rc), err);
     rw_arena_reset(&r->arena);
     uint8_t *p = rw_arena_alloc(&r->arena, range.n + 1);
-    rc = !p ? RW_E_NOMEM : range.n ? rw_file_read_at(range.file, range.at, p, range.n, &n) : RW_OK;
+    rc = range.n ? rw_file_read_at(range.file, range.at, p, range.n, &n) : RW_OK;
     rw_log_range_release(&range);
     r->batches.left = rw_slice(p, n);
     return rc ? fail_at(r, rc, rw_code_text(rc), err) : RW_OK;

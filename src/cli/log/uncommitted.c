@@ -25,8 +25,8 @@ static int by_producer(const void *left, const void *right)
     return order ? order : by_offset(a, b);
 }
 
-static int add_batch(struct rw_uncommitted *u, const struct rw_replica_reader *r,
-                     struct rw_records *records)
+static void add_batch(struct rw_uncommitted *u, const struct rw_replica_reader *r,
+                      struct rw_records *records)
 {
     struct rw_txn_batch b = {r->batch.producer_id, r->batch.base_offset,
                              rw_batch_last_offset(&r->batch), .kind = RECORDS};
@@ -34,16 +34,12 @@ static int add_batch(struct rw_uncommitted *u, const struct rw_replica_reader *r
     if (rw_batch_is_control(&r->batch)) {
         if (rw_records_open(records, r->bytes.p, r->bytes.n) ||
             rw_records_next(records, &marker) != 1)
-            return RW_OK; /* emptied by compaction, after the records of its transaction */
+            return; /* emptied by compaction, after the records of its transaction */
         b.kind = marker.key.n >= 4 && rw_load_be16(marker.key.p + 2) == RW_CONTROL_COMMIT ? COMMIT
                                                                                           : ABORT;
     }
-    struct rw_txn_batch *grown = rw_array_grow(u->batches, u->n, &u->cap, sizeof(b));
-    if (!grown)
-        return RW_E_NOMEM;
-    u->batches = grown;
-    grown[u->n++] = b;
-    return RW_OK;
+    u->batches = rw_array_grow(u->batches, u->n, &u->cap, sizeof(b));
+    u->batches[u->n++] = b;
 }
 
 /* Each batch gets the outcome of its producer's next marker. */
@@ -65,10 +61,11 @@ int rw_uncommitted_find(struct rw_uncommitted *u, const char *dir, struct rw_cli
     struct rw_records records = {0};
     int rc = rw_replica_open_folder(&r, NULL, dir, err);
     u->unstable = r.end = rc ? 0 : rw_log_end(r.log);
-    while (!rc && (rc = rw_replica_next(&r, err)) == 1)
-        rc = (r.batch.attributes & RW_ATTR_TRANSACTIONAL) && add_batch(u, &r, &records)
-                 ? rw_client_no_memory(err)
-                 : RW_OK;
+    while (!rc && (rc = rw_replica_next(&r, err)) == 1) {
+        if (r.batch.attributes & RW_ATTR_TRANSACTIONAL)
+            add_batch(u, &r, &records);
+        rc = RW_OK;
+    }
     if (!rc && u->n > 0)
         decide(u);
     rw_records_deinit(&records);

@@ -421,8 +421,6 @@ static int run_logger_check(struct rw_cli *cli)
 {
     struct check *c = rw_zalloc(sizeof(*c));
     struct rw_buf text;
-    if (!c)
-        return rw_cli_out_of_memory(cli);
     rw_buf_init(&text);
     c->cli = cli;
     c->path = rw_cli_operand(cli, 0);

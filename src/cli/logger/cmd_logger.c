@@ -161,8 +161,6 @@ static int send_lines(struct logger *l, struct lines *in)
             rw_buf_add_u8(&l->message, (uint8_t)c);
             c = next_byte(in);
         }
-        if (l->message.failed)
-            return rw_cli_out_of_memory(l->cli);
         if (l->message.n || !l->skip_empty)
             exit_code = make_head(l);
         if (!exit_code && (l->message.n || !l->skip_empty))
@@ -177,8 +175,6 @@ static int send_file(struct logger *l, const char *file)
 {
     struct lines in = {.fd = STDIN_FILENO, .buf = rw_alloc(READ_SIZE)};
     const char *name = file ? file : "standard input";
-    if (!in.buf)
-        return rw_cli_out_of_memory(l->cli);
     if (file)
         in.fd = open(file, O_RDONLY | O_CLOEXEC);
     int exit_code =
@@ -205,7 +201,7 @@ static bool read_line(struct lines *in, struct rw_buf *line)
         rw_buf_add_u8(line, (uint8_t)c);
     while (line->n > 0 && strchr(" \t\r\v\f", line->p[line->n - 1]))
         line->n--;
-    return line->n > 0 && !line->failed;
+    return line->n > 0;
 }
 
 /* An entry of the journal: its lines KEY=value; what several MESSAGE lines say is one message of
@@ -236,7 +232,6 @@ static void read_entry(struct lines *in, struct entry *e)
             rw_buf_add(&e->message, p + 8, line.n - 8);
         }
     }
-    e->lines.failed |= line.failed || e->message.failed;
     rw_buf_deinit(&line);
 }
 
@@ -279,8 +274,6 @@ static int send_entry(struct logger *l, const struct entry *e)
                            "a journal entry must consist of KEY=value lines",
                            "journald entry could not be written");
     add_entry(&l->text, e, true);
-    if (e->lines.failed || l->text.failed)
-        return rw_cli_out_of_memory(l->cli);
     return rw_logger_to_journal(l->cli, rw_cli_string(l->cli, "socket", JOURNAL), &l->text);
 }
 
@@ -290,8 +283,6 @@ static int to_journal(struct logger *l)
     struct lines in = {.fd = STDIN_FILENO, .buf = rw_alloc(READ_SIZE)};
     struct entry e = {.at = 0};
     int exit_code;
-    if (!in.buf)
-        return rw_cli_out_of_memory(l->cli);
     rw_buf_init(&e.lines);
     rw_buf_init(&e.message);
     if (file)
@@ -564,8 +555,6 @@ static int run_logger(struct rw_cli *cli)
         return RW_EXIT_OK;
     }
     l = rw_zalloc(sizeof(*l));
-    if (!l)
-        return rw_cli_out_of_memory(cli);
     l->cli = cli;
     rw_buf_init(&l->data);
     rw_buf_init(&l->text);

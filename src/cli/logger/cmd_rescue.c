@@ -129,20 +129,16 @@ static int appender_bit(struct rescue *r, const struct rw_lg_map *map, uint8_t *
     return *ret_bit ? RW_OK : RW_E_NOT_FOUND;
 }
 
-/* False: no memory. */
-static bool print_view(struct rescue *r, const struct rw_lg_view *v)
+static void print_view(struct rescue *r, const struct rw_lg_view *v)
 {
     for (;;) {
         struct rw_lg_out o = {r->line, r->line_cap, 0};
         rw_lg_format_line(&r->format, &o, v);
         if (o.n <= o.cap) {
             rw_buf_add(rw_cli_out(r->cli), o.p, o.n);
-            return !rw_cli_out(r->cli)->failed;
+            return;
         }
-        char *grown = rw_realloc(r->line, o.n);
-        if (!grown)
-            return false;
-        r->line = grown;
+        r->line = rw_realloc(r->line, o.n);
         r->line_cap = o.n;
     }
 }
@@ -156,8 +152,6 @@ static int read_rings(struct rescue *r, struct rw_lg_rescue *rings, struct found
     int64_t ns;
     int rc = appender_bit(r, &rings->map, &bit);
     struct rw_lg_view *v = rw_alloc(sizeof(*v));
-    if (!v)
-        rc = RW_E_NOMEM;
     while (!rc && (e = rw_lg_rescue_next(rings, &ns, &done))) {
         if (done & bit)
             continue;
@@ -168,8 +162,8 @@ static int read_rings(struct rescue *r, struct rw_lg_rescue *rings, struct found
         if (v->level < r->level)
             continue;
         count(f, ns / 1000000);
-        if (!r->list && !print_view(r, v))
-            rc = RW_E_NOMEM;
+        if (!r->list)
+            print_view(r, v);
         if (rw_cli_flush_if_full(r->cli) != RW_OK)
             rc = RW_E_IO;
         if (rw_cli_interrupted())
@@ -501,8 +495,6 @@ static int run_logger_rescue(struct rw_cli *cli)
     static const char *const names[] = {"PATH",     "KIND",   "APPLICATION", ">PID",   "ALIVE",
                                         ">RECORDS", "OLDEST", "NEWEST",      ">BYTES", NULL};
     struct rescue *r = rw_zalloc(sizeof(*r));
-    if (!r)
-        return rw_cli_out_of_memory(cli);
     r->cli = cli;
     int exit_code = take_options(r);
     if (!exit_code) {

@@ -6,6 +6,7 @@
 
 #include <string.h>
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "client/producer.h"
 #include "os/os.h"
 #include "os/socket_out.h"
@@ -34,10 +35,6 @@ struct rw_logger_out {
 static struct rw_logger_out *out_new(struct rw_cli *cli)
 {
     struct rw_logger_out *o = rw_zalloc(sizeof(*o));
-    if (!o) {
-        rw_cli_out_of_memory(cli);
-        return NULL;
-    }
     o->cli = cli;
     o->socket.fd = -1;
     rw_buf_init(&o->line);
@@ -105,7 +102,7 @@ static int socket_send(struct rw_logger_out *o, const struct rw_logger_message *
     rw_buf_add(b, m->body.p, m->body.n);
     if (o->socket.stream && !o->where.octet_count)
         rw_buf_add_u8(b, '\n');
-    int rc = b->failed ? RW_E_NOMEM : send_line(o);
+    int rc = send_line(o);
     if (rc)
         o->exit_code =
             rw_cli_fail(o->cli, RW_EXIT_FAILED, NULL, "send message failed: %s",
@@ -123,8 +120,6 @@ int rw_logger_to_socket(struct rw_cli *cli, const struct rw_logger_socket *where
 {
     struct rw_logger_out *o = out_new(cli);
     *ret_out = NULL;
-    if (!o)
-        return RW_EXIT_FAILED;
     o->where = *where;
     o->send = socket_send;
     o->end = socket_end;
@@ -187,9 +182,8 @@ static int topic_send(struct rw_logger_out *o, const struct rw_logger_message *m
         snprintf(pid, sizeof(pid), "%d", h->pid);
         headers[n++] = header("syslog.procid", pid);
     }
-    int rc = o->line.failed ? rw_client_no_memory(&o->client.err)
-                            : rw_producer_send(o->producer, o->topic, RW_PARTITION_AUTO, &r,
-                                               headers, n, &o->client.err);
+    int rc =
+        rw_producer_send(o->producer, o->topic, RW_PARTITION_AUTO, &r, headers, n, &o->client.err);
     if (!rc)
         rc = rw_producer_poll(o->producer, 0, &o->client.err);
     if (rc)
@@ -222,8 +216,6 @@ int rw_logger_to_topic(struct rw_cli *cli, const char *topic, struct rw_logger_o
     struct rw_producer_options options;
     struct rw_topic *t;
     struct rw_logger_out *o = out_new(cli);
-    if (!o)
-        return RW_EXIT_FAILED;
     rw_producer_options_init(&options);
     options.delivered = delivered;
     options.arg = o;
@@ -234,8 +226,8 @@ int rw_logger_to_topic(struct rw_cli *cli, const char *topic, struct rw_logger_o
     int exit_code = rw_cli_client_init(&o->client, cli, 0);
     if (!exit_code) {
         int rc = rw_cluster_get_topic(o->client.cluster, topic, true, &t, &o->client.err);
-        if (!rc && rw_producer_new(o->client.cluster, &options, &o->producer) != RW_OK)
-            rc = rw_client_no_memory(&o->client.err);
+        if (!rc)
+            rw_assert_allocated(rw_producer_new(o->client.cluster, &options, &o->producer));
         exit_code = rc ? rw_cli_client_fail(&o->client, rc) : RW_EXIT_OK;
     }
     if (exit_code) {
@@ -314,8 +306,6 @@ int rw_logger_to_config(struct rw_cli *cli, const char *file, const char *applic
                         struct rw_logger_out **ret_out)
 {
     struct rw_logger_out *o = out_new(cli);
-    if (!o)
-        return RW_EXIT_FAILED;
     o->send = config_send;
     o->end = config_end;
     /* Whatever the file says for programs: here there is time to wait. */

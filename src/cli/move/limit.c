@@ -33,7 +33,7 @@ static int change_rates(struct rw_survey *s, const char *rate)
     return rc;
 }
 
-/* The replicas of a topic that will send, or those that will receive. NULL: no memory. */
+/* The replicas of a topic that will send, or those that will receive. */
 static const char *list_replicas(struct rw_survey *s, const struct rw_placed_topic *t, bool senders)
 {
     struct rw_buf list;
@@ -47,7 +47,7 @@ static const char *list_replicas(struct rw_survey *s, const struct rw_placed_top
                 rw_buf_printf(&list, "%s%d:%d", list.n ? "," : "", i, ids[k]);
     }
     const char *text = list.n > LIST_BYTES_MAX ? "*" : rw_buf_cstr(&list);
-    text = list.failed ? NULL : rw_arena_cstr(&s->scratch, rw_str(text));
+    text = rw_arena_cstr(&s->scratch, rw_str(text));
     rw_buf_deinit(&list);
     return text;
 }
@@ -58,12 +58,8 @@ int rw_limit_set(struct rw_survey *s, int64_t bytes_per_second)
     int32_t n = 0;
     struct rw_setting_change *lists =
         rw_arena_array(&s->scratch, 2 * (size_t)s->n_topics + 1, sizeof(*lists));
-    if (!lists)
-        return rw_client_no_memory(&s->client->err);
     for (const struct rw_placed_topic *t = s->topics; t < s->topics + s->n_topics; t++) {
         const char *senders = list_replicas(s, t, true), *receivers = list_replicas(s, t, false);
-        if (!senders || !receivers)
-            return rw_client_no_memory(&s->client->err);
         if (!*receivers)
             continue;
         lists[n++] = change_of(t->name, LEADERS, senders);
@@ -96,8 +92,6 @@ int rw_limit_lift(struct rw_survey *s)
         return rc;
     struct rw_setting_change *lists =
         rw_arena_array(&s->scratch, 2 * (size_t)told->n_results + 1, sizeof(*lists));
-    if (!lists)
-        return rw_client_no_memory(&s->client->err);
     for (int32_t i = 0; i < told->n_results; i++) {
         const struct rw_placed_topic *t = rw_survey_topic(s, told->results[i].resource_name);
         if (!t || !has_lists(&told->results[i]))

@@ -166,8 +166,6 @@ static int submit(struct rw_survey *s, bool cancel)
     const bool keeps_factor = !cancel && keeps_numbers(s);
     struct rw_admin_partition *list = rw_admin_rows(&s->scratch, s->n_partitions, sizeof(*list));
     int32_t n = 0;
-    if (!list)
-        return rw_client_no_memory(&s->client->err);
     RW_SURVEY_EACH (p, s)
         if (cancel ? p->is_moving : rw_standing_changes(p))
             list[n++] = (struct rw_admin_partition){rw_str(p->topic), p->index,
@@ -302,8 +300,6 @@ static int elect_first_replicas(struct rw_survey *s)
 {
     struct rw_admin_partition *list = rw_admin_rows(&s->scratch, s->n_partitions, sizeof(*list));
     int32_t n = 0;
-    if (!list)
-        return rw_client_no_memory(&s->client->err);
     RW_SURVEY_EACH (p, s)
         if (p->is_awaited && p->leader != p->plan->ids[0])
             list[n++] = (struct rw_admin_partition){rw_str(p->topic), .index = p->index};

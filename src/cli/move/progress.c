@@ -44,7 +44,7 @@ static void take_move(struct looking *l, struct rw_str topic,
                       struct rw_cli_move *m)
 {
     const char *name = rw_arena_cstr(l->arena, topic);
-    const struct rw_topic *t = name ? rw_cluster_topic(l->client->cluster, name) : NULL;
+    const struct rw_topic *t = rw_cluster_topic(l->client->cluster, name);
     *m = (struct rw_cli_move){topic, listed->partition_index, .progress = {-1, -1, ""}};
     rw_ids_set(&m->from, listed->replicas, listed->n_replicas);
     m->to = m->from;
@@ -85,8 +85,6 @@ int rw_cli_moves_look(struct rw_cli_client *c, struct rw_arena *arena,
     struct rw_cli_moves moves = {rw_arena_array(arena, n + 1, sizeof(*moves.items)), 0};
     l.n_nodes = c->cluster->n_nodes;
     l.of_nodes = rw_arena_array(arena, (size_t)l.n_nodes + 1, sizeof(*l.of_nodes));
-    if (!moves.items || !l.of_nodes)
-        return rw_client_no_memory(&c->err);
     for (int32_t t = 0; t < listed->n_topics; t++)
         for (int32_t i = 0; i < listed->topics[t].n_partitions; i++)
             take_move(&l, listed->topics[t].name, &listed->topics[t].partitions[i],

@@ -2,6 +2,7 @@
 #include "cli/move/survey.h"
 
 #include <stdlib.h>
+#include "base/out_of_memory.h"
 #include "cli/move/maintenance.h"
 #include "client/admin/moves.h"
 #include "client/admin/configure.h"
@@ -83,8 +84,6 @@ static int take_topics(struct rw_survey *s)
     s->topics = rw_arena_array(&s->arena, (size_t)c->n_topics + 1, sizeof(*s->topics));
     s->plans = rw_arena_array(&s->arena, n, sizeof(*s->plans));
     s->standings = rw_arena_array(&s->arena, n, sizeof(*s->standings));
-    if (!s->topics || !s->plans || !s->standings)
-        return rw_client_no_memory(&s->client->err);
     if (c->n_topics > 0)
         qsort((void *)c->topics, (size_t)c->n_topics, sizeof(struct rw_topic *), by_name);
     int rc = RW_OK;
@@ -105,7 +104,7 @@ static void take_move(struct rw_surveyed_partition *p,
         rw_ids_remove(&p->target, move->removing_replicas[i]);
 }
 
-static int begin_plans(struct rw_survey *s, const moves_out *moves)
+static void begin_plans(struct rw_survey *s, const moves_out *moves)
 {
     for (int32_t t = 0; t < moves->n_topics; t++)
         for (int32_t i = 0; i < moves->topics[t].n_partitions; i++) {
@@ -118,13 +117,10 @@ static int begin_plans(struct rw_survey *s, const moves_out *moves)
         }
     RW_SURVEY_EACH (p, s) {
         struct rw_ids *room = rw_arena_alloc(&s->arena, sizeof(*room));
-        if (!room)
-            return rw_client_no_memory(&s->client->err);
         *room = p->target;
         *p->plan = (struct rw_placed){room->id, room->n, room->n, .holders = p->holders.id,
                                       .n_holders = p->holders.n};
     }
-    return RW_OK;
 }
 
 /* ---- brokers ---- */
@@ -136,31 +132,28 @@ static enum rw_host_state state_of(const struct rw_survey *s, int32_t running)
     return rw_cli_in_maintenance(s->registered, running) ? RW_HOST_RESTS : RW_HOST_SERVES;
 }
 
-static bool add_absent_hosts(struct rw_survey *s, const struct rw_ids *ids)
+static void add_absent_hosts(struct rw_survey *s, const struct rw_ids *ids)
 {
-    return rw_layout_add_absent(&s->layout, ids->id, ids->n, &s->arena) == RW_OK;
+    rw_assert_allocated(rw_layout_add_absent(&s->layout, ids->id, ids->n, &s->arena));
 }
 
 /* The metadata names only brokers that are alive; the others show as replicas. */
-static int take_hosts(struct rw_survey *s)
+static void take_hosts(struct rw_survey *s)
 {
     const struct rw_cluster *c = s->client->cluster;
     struct rw_host *hosts = rw_arena_array(&s->arena, (size_t)c->n_nodes + 1, sizeof(*hosts));
-    bool fine = hosts != NULL;
-    for (int i = 0; fine && i < c->n_nodes; i++) {
+    for (int i = 0; i < c->n_nodes; i++) {
         const struct rw_node *n = &c->nodes[i];
         hosts[i] =
             (struct rw_host){n->id, n->rack[0] ? rw_arena_cstr(&s->arena, rw_str(n->rack)) : NULL,
                              .state = state_of(s, n->id)};
-        fine = hosts[i].rack || !n->rack[0];
     }
-    if (fine)
-        rw_layout_init(&s->layout, hosts, c->n_nodes);
+    rw_layout_init(&s->layout, hosts, c->n_nodes);
     RW_SURVEY_EACH (p, s) {
-        fine = fine && add_absent_hosts(s, &p->holders) && add_absent_hosts(s, &p->target);
+        add_absent_hosts(s, &p->holders);
+        add_absent_hosts(s, &p->target);
         rw_layout_count(&s->layout, p->target.id, p->target.n);
     }
-    return fine ? RW_OK : rw_client_no_memory(&s->client->err);
 }
 
 /* Apache Kafka's brokers hide the values of keys that they do not know. */
@@ -190,11 +183,14 @@ static int take_survey(struct rw_survey *s)
         return rc;
     rc = rw_cluster_refresh(s->client->cluster, NULL, -1, false, &s->client->err);
     rc = rc ? rc : take_topics(s);
-    rc = rc ? rc : begin_plans(s, moves);
-    rc = rc ? rc : take_settings(s);
-    if (rc == RW_OK)
-        s->registered = rw_cli_ask_maintenance(s->client, true, &s->arena);
-    return rc ? rc : take_hosts(s);
+    if (rc)
+        return rc;
+    begin_plans(s, moves);
+    if ((rc = take_settings(s)) != RW_OK)
+        return rc;
+    s->registered = rw_cli_ask_maintenance(s->client, true, &s->arena);
+    take_hosts(s);
+    return RW_OK;
 }
 
 int rw_with_survey(struct rw_cli *cli, int (*work)(struct rw_survey *s))

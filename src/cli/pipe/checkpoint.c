@@ -54,8 +54,6 @@ static int parse_checkpoint(struct rw_pipe_checkpoint *c, const char *topic, str
     if (rc == RW_E_UNSUPPORTED)
         return rw_err_set(err, rc, "the checkpoint %s was written by a later version of rollway",
                           c->path);
-    if (rc == RW_E_NOMEM)
-        return rw_err_set(err, rc, "out of memory");
     if (rc)
         return rw_err_set(err, RW_E_CORRUPT,
                           "%s is corrupt or is not a pipe checkpoint; remove it to start over",
@@ -94,7 +92,6 @@ int rw_pipe_checkpoint_store(struct rw_pipe_checkpoint *c, struct rw_err *ret_er
         return RW_OK;
     rw_buf_clear(&c->text);
     rw_pipe_progress_write(&c->progress, &c->text);
-    int rc = c->text.failed ? RW_E_NOMEM
-                            : rw_file_replace(rw_os_env(), c->path, c->text.p, c->text.n, true);
+    int rc = rw_file_replace(rw_os_env(), c->path, c->text.p, c->text.n, true);
     return rc ? rw_err_set(ret_err, rc, "the checkpoint %s: %s", c->path, rw_code_text(rc)) : RW_OK;
 }

@@ -170,9 +170,7 @@ static int open_checkpoint(struct rw_pipe *p)
     else
         exit_code = default_path(p, &path);
     if (exit_code == RW_EXIT_OK) {
-        int rc = path.failed
-                     ? RW_E_NOMEM
-                     : rw_pipe_checkpoint_open(&p->checkpoint, rw_buf_cstr(&path), p->from, &err);
+        int rc = rw_pipe_checkpoint_open(&p->checkpoint, rw_buf_cstr(&path), p->from, &err);
         if (!rc && rw_cli_has(p->cli, "to-file"))
             rc = rw_pipe_checkpoint_lock_output(&p->checkpoint,
                                                 rw_cli_string(p->cli, "to-file", ""), &err);
@@ -231,8 +229,6 @@ static int transfer(struct rw_pipe *p)
 static int run_pipe(struct rw_cli *cli)
 {
     struct rw_pipe *p = rw_zalloc(sizeof(*p));
-    if (!p)
-        return rw_cli_out_of_memory(cli);
     p->cli = cli;
     rw_line_record_init(&p->fields);
     rw_search_record_init(&p->subject.record);

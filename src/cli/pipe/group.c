@@ -9,26 +9,22 @@
 #include "client/group_offsets.h"
 
 /* Room for n partitions; what is new is not committed. */
-static bool grow(struct rw_pipe_group *g, int n)
+static void grow(struct rw_pipe_group *g, int n)
 {
     int64_t **of[] = {&g->known, &g->tried, &g->found};
     for (int k = 0; k < 3; k++) {
         int64_t *grown = rw_realloc_array(*of[k], (size_t)n + 1, sizeof(**of[k]));
-        if (!grown)
-            return false;
         *of[k] = grown;
         for (int i = g->n; i < n; i++)
             grown[i] = -1;
     }
     g->n = n > g->n ? n : g->n;
-    return true;
 }
 
 int rw_pipe_group_ask(struct rw_pipe *p, const struct rw_topic *t)
 {
     struct rw_pipe_group *g = &p->group_offsets;
-    if (!grow(g, t->n_partitions))
-        return rw_cli_out_of_memory(p->cli);
+    grow(g, t->n_partitions);
     int rc = rw_group_offsets_fetch(p->groups.cluster, p->group, t, g->known, &p->groups.err);
     for (int i = 0; !rc && i < t->n_partitions; i++) {
         g->tried[i] = g->known[i];
@@ -76,10 +72,10 @@ int rw_pipe_group_commit(struct rw_pipe *p, bool last)
     struct rw_pipe_group *g = &p->group_offsets;
     const struct rw_topic *t = rw_cluster_topic(p->source.cluster, p->from);
     int at = -1, rc = RW_OK;
-    if (t && !grow(g, t->n_partitions))
-        return rw_cli_out_of_memory(p->cli);
-    if (t)
+    if (t) {
+        grow(g, t->n_partitions);
         rc = commit(p, t, &at);
+    }
     if (rc && rw_code_is_connection(rc) && !last) {
         p->dirty_us = rw_progress_now(); /* it is told later, at the end at the latest */
         return RW_EXIT_OK;

@@ -124,8 +124,6 @@ int rw_pipe_import_open(struct rw_pipe *p)
     if (p->format != RW_PIPE_AS_RAW) /* escapes make a joined line longer */
         o.rules.batch_bytes_max /= 2;
     p->import = rw_zalloc(sizeof(*p->import));
-    if (!p->import)
-        return rw_cli_out_of_memory(p->cli);
     p->import->lacks_settings = o.retention_ms == 0;
     return rw_ingest_reader_init(&p->import->reader, &o)
                ? rw_cli_usage(p->cli, "--time-zone: %s", p->import->reader.in.err.text)
@@ -172,8 +170,6 @@ int rw_pipe_import_line(struct rw_pipe *p, const struct rw_pipe_item *r)
         return rw_cli_fail(p->cli, RW_EXIT_FAILED, "decompress it with zcat, zstdcat or lz4cat",
                            "standard input is compressed");
     struct rw_str text = as_utf8(import, r->record->value);
-    if (import->utf8.failed)
-        return rw_cli_out_of_memory(p->cli);
     import->line = rw_slice(text.p, (size_t)text.n);
     text.n -= text.n > 0 && text.p[text.n - 1] == '\r';
     const int rc = rw_ingest_reader_line(&import->reader, text, now_ms());

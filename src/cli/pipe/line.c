@@ -59,8 +59,6 @@ static int format(struct rw_pipe *p, const struct rw_pipe_item *r)
         return rw_pipe_put(p, r, value);
     rw_buf_clear(&p->rendered);
     rw_pipe_format(p->format, &p->fields, value, &p->rendered);
-    if (p->rendered.failed)
-        return rw_cli_out_of_memory(p->cli);
     return rw_pipe_put(p, r, rw_slice(p->rendered.p, p->rendered.n));
 }
 
@@ -185,7 +183,7 @@ int rw_pipe_commit(struct rw_pipe *p, bool last)
     for (int i = 0; p->consumer && i < rw_consumer_count(p->consumer); i++) {
         const struct rw_consumer_partition *c = rw_consumer_partition(p->consumer, i);
         if (rw_pipe_progress_set(&p->checkpoint.progress, c->partition, c->position))
-            return rw_cli_out_of_memory(p->cli);
+            return rw_cli_fail(p->cli, RW_EXIT_FAILED, NULL, "%s has too many partitions", p->from);
     }
     rc = rw_pipe_store(p);
     if (rc != RW_EXIT_OK)

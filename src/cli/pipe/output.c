@@ -10,6 +10,7 @@
 #include <time.h>
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "base/units.h"
 #include "batch/dead_letter.h"
 #include "cli/pipe/pipe.h"
@@ -273,8 +274,7 @@ static int open_producer(struct rw_pipe *p)
     int exit_code = rw_cli_client_init(&p->target, p->cli, 0);
     if (exit_code != RW_EXIT_OK)
         return exit_code;
-    if (rw_producer_new(p->target.cluster, &o, &p->producer) != RW_OK)
-        return rw_cli_out_of_memory(p->cli);
+    rw_assert_allocated(rw_producer_new(p->target.cluster, &o, &p->producer));
     for (int i = 0; i < 2; i++) {
         const char *name = i ? p->dlq : p->topic;
         int rc =
@@ -434,8 +434,6 @@ int rw_pipe_put(struct rw_pipe *p, const struct rw_pipe_item *r, struct rw_slice
     if (value.n)
         rw_buf_add(out, value.p, value.n);
     rw_buf_add_u8(out, '\n');
-    if (out->failed)
-        return rw_cli_out_of_memory(p->cli);
     if (p->to == RW_PIPE_TO_FILE)
         p->pending_lines++; /* written when they are */
     else

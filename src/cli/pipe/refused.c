@@ -30,8 +30,6 @@ bool rw_pipe_keep_refused(struct rw_pipe *p, const struct rw_delivery *d)
     if (!goes_on || buried || !is_about_records(d->err->kafka))
         return false;
     struct rw_pipe_refused *r = rw_zalloc(sizeof(*r) + d->batch.n);
-    if (!r)
-        return false;
     r->partition = d->partition;
     r->count = d->count;
     r->why = *d->err;

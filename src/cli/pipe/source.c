@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "cli/pipe/pipe.h"
 #include "base/encoding.h"
+#include "base/out_of_memory.h"
 #include "line/array.h"
 
 #define WAIT_US      200000
@@ -23,12 +24,7 @@ static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work
     int n = t->n_partitions - from, rc;
     int64_t *starts = work, *ends = work + n, *all_ends = work + 2 * n;
     int32_t *partitions = rw_alloc_array((size_t)n + 1, sizeof(*partitions));
-    int64_t *grown = rw_realloc_array(p->ends, (size_t)t->n_partitions + 1, sizeof(*grown));
-    p->ends = grown ? grown : p->ends;
-    if (!partitions || !grown) {
-        rw_free(partitions);
-        return rw_client_no_memory(&p->source.err);
-    }
+    p->ends = rw_realloc_array(p->ends, (size_t)t->n_partitions + 1, sizeof(*p->ends));
     for (int i = 0; i < n; i++)
         partitions[i] = from + i;
     rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_EARLIEST, false, starts,
@@ -72,7 +68,7 @@ static int assign_all(struct rw_pipe *p, struct rw_topic *t)
     if (n <= 0)
         return RW_OK;
     int64_t *work = rw_alloc_array((size_t)n * 3, sizeof(*work));
-    int rc = work ? assign(p, t, from, work) : rw_client_no_memory(&p->source.err);
+    int rc = assign(p, t, from, work);
     rw_free(work);
     return rc;
 }
@@ -205,8 +201,7 @@ int rw_pipe_read_topic(struct rw_pipe *p)
         return exit_code;
     rw_consumer_options_init(&o);
     o.read_committed = true;
-    if (rw_consumer_new(p->source.cluster, &o, &p->consumer) != RW_OK)
-        return rw_cli_out_of_memory(p->cli);
+    rw_assert_allocated(rw_consumer_new(p->source.cluster, &o, &p->consumer));
     int rc = rw_cluster_get_topic(p->source.cluster, p->from, false, &t, &p->source.err);
     if (!rc)
         rc = check_topic(p, t);
@@ -331,10 +326,6 @@ static ssize_t read_some(struct rw_buf *in, int *ret_errno)
     if (poll(&fd, 1, WAIT_US / 1000) <= 0)
         return -1;
     uint8_t *room = rw_buf_extend(in, READ_SIZE);
-    if (!room) {
-        *ret_errno = ENOMEM;
-        return 0;
-    }
     ssize_t n = read(STDIN_FILENO, room, READ_SIZE);
     if (n < 0 && errno != EAGAIN && errno != EINTR) {
         *ret_errno = errno;
@@ -368,7 +359,7 @@ static int decode(struct rw_pipe *p, struct input *in, bool end)
     } else if (in->encoding != RW_ENCODING_UNKNOWN) {
         rw_buf_consume(&in->raw, rw_utf16_to_utf8(in->encoding, raw, end, &in->text));
     }
-    return in->text.failed ? rw_cli_out_of_memory(p->cli) : RW_EXIT_OK;
+    return RW_EXIT_OK;
 }
 
 static int take_input(struct rw_pipe *p, struct input *in, bool end)

@@ -28,30 +28,21 @@ static int wrong(struct parse *p, const char *what)
     return RW_E_INVAL;
 }
 
-static int add_token(struct parse *p, struct rw_format_token t)
+static void add_token(struct parse *p, struct rw_format_token t)
 {
-    struct rw_format_token *tokens =
-        rw_realloc_array(p->out->tokens, (size_t)p->out->n_tokens + 1, sizeof(*tokens));
-    if (!tokens)
-        return RW_E_NOMEM;
-    p->out->tokens = tokens;
-    tokens[p->out->n_tokens++] = t;
-    return RW_OK;
+    struct rw_format *f = p->out;
+    f->tokens = rw_realloc_array(f->tokens, (size_t)f->n_tokens + 1, sizeof(t));
+    f->tokens[f->n_tokens++] = t;
 }
 
-static int flush_literal(struct parse *p)
+static void flush_literal(struct parse *p)
 {
     if (p->literal.n == 0)
-        return RW_OK;
+        return;
     char *copy = rw_memdup(p->literal.p, p->literal.n);
-    if (!copy)
-        return RW_E_NOMEM;
     struct rw_format_token t = {.literal = copy, .literal_n = p->literal.n};
     rw_buf_clear(&p->literal);
-    int rc = add_token(p, t);
-    if (rc != RW_OK)
-        rw_free(copy);
-    return rc;
+    add_token(p, t);
 }
 
 /* at: behind the backslash. */
@@ -154,14 +145,11 @@ static bool number_mode(const char *s, int n, struct rw_format_token *t)
     return t->mode == RW_FORMAT_HEX || t->bits != 4;
 }
 
-static int copy_literal(struct rw_format_token *t, const char *s, int n)
+static void copy_literal(struct rw_format_token *t, const char *s, int n)
 {
     t->literal = rw_zalloc((size_t)n + 1);
-    if (!t->literal)
-        return RW_E_NOMEM;
     memcpy(t->literal, s, (size_t)n);
     t->literal_n = (size_t)n;
-    return RW_OK;
 }
 
 /* "name[...]" or "name#...#": what is between. */
@@ -190,20 +178,17 @@ static int take_regex(struct parse *p, struct rw_format_token *t, const char *s,
 
 static int take_unpack(struct parse *p, struct rw_format_token *t, const char *s, int n)
 {
-    int rc = copy_literal(t, s, n);
+    copy_literal(t, s, n);
     t->mode = RW_FORMAT_UNPACK;
-    if (rc == RW_OK && !rw_format_unpack_check(t->literal))
-        rc = wrong(p,
-                   "unpack[] accepts only < > x b B h H i I q Q c . s $; see the modifier ending");
-    return rc;
+    return rw_format_unpack_check(t->literal) ? RW_OK
+                                              : wrong(p, "unpack[] accepts only < > x b B h H i I "
+                                                         "q Q c . s $; see the modifier ending");
 }
 
 static int parse_inner(struct parse *p, const char *s, int n, struct rw_format_token *t)
 {
     static const char simple[] = "%k=%v ";
     char *copy = rw_zalloc((size_t)(n < 0 ? (int)sizeof(simple) : n) + 1);
-    if (!copy)
-        return RW_E_NOMEM;
     memcpy(copy, n < 0 ? simple : s, n < 0 ? sizeof(simple) - 1 : (size_t)n);
     int rc = p->depth > 0 ? wrong(p, "header fields cannot be nested")
                           : rw_format_parse(copy, false, &t->inner, p->error);
@@ -223,8 +208,10 @@ static int modifier(struct parse *p, struct rw_format_token *t, const char *s, i
         return parse_inner(p, s, n, t);
     if (t->field == 'a') {
         for (size_t i = 0; n >= 0 && i < RW_COUNT(attributes); i++)
-            if (equals_word(s, n, attributes[i]))
-                return copy_literal(t, s, n);
+            if (equals_word(s, n, attributes[i])) {
+                copy_literal(t, s, n);
+                return RW_OK;
+            }
         return wrong(p, "%a needs {compression}, {timestamp-type}, {transactional} or {control}");
     }
     if (n < 0)
@@ -234,7 +221,8 @@ static int modifier(struct parse *p, struct rw_format_token *t, const char *s, i
     bool text = strchr(text_fields, t->field) != NULL;
     if (t->field == 'd' && bracketed(s, n, "strftime", &between, &between_n)) {
         t->mode = RW_FORMAT_STRFTIME;
-        return copy_literal(t, between, between_n);
+        copy_literal(t, between, between_n);
+        return RW_OK;
     }
     if (text && bracketed(s, n, "unpack", &between, &between_n))
         return take_unpack(p, t, between, between_n);
@@ -271,14 +259,13 @@ static int field(struct parse *p)
         return wrong(p, c ? "unknown letter after %" : "nothing after %");
     p->at++;
     struct rw_format_token t = {.field = c};
-    int rc = flush_literal(p);
-    if (rc == RW_OK)
-        rc = braces(p, &s, &n);
+    flush_literal(p);
+    int rc = braces(p, &s, &n);
     if (rc == RW_OK)
         rc = modifier(p, &t, s, n);
     if (rc == RW_OK)
-        rc = add_token(p, t);
-    if (rc != RW_OK)
+        add_token(p, t);
+    else
         free_token(&t);
     return rc;
 }
@@ -288,8 +275,6 @@ int rw_format_parse(const char *text, bool kcat, struct rw_format **ret_format, 
     struct parse p = {.text = text, .at = text, .kcat = kcat, .error = error};
     int rc = RW_OK;
     p.out = rw_zalloc(sizeof(*p.out));
-    if (!p.out)
-        return RW_E_NOMEM;
     p.out->kcat = kcat;
     rw_buf_init(&p.literal);
     while (*p.at && rc == RW_OK) {
@@ -301,10 +286,8 @@ int rw_format_parse(const char *text, bool kcat, struct rw_format **ret_format, 
         else
             rw_buf_add_u8(&p.literal, (uint8_t)c);
     }
-    if (rc == RW_OK && p.literal.failed)
-        rc = RW_E_NOMEM;
     if (rc == RW_OK)
-        rc = flush_literal(&p);
+        flush_literal(&p);
     rw_buf_deinit(&p.literal);
     if (rc != RW_OK) {
         rw_format_free(p.out);

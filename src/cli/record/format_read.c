@@ -195,8 +195,8 @@ static int text(struct cut *c, const struct rw_format_token *t, struct rw_slice 
     }
     struct rw_buf *scratch = &c->in->scratch;
     int rc = RW_OK;
-    if (scratch->n == 0 && !rw_buf_reserve(scratch, (size_t)(c->end - raw.p) + 1))
-        return RW_E_NOMEM;
+    if (scratch->n == 0)
+        (void)rw_buf_reserve(scratch, (size_t)(c->end - raw.p) + 1);
     size_t from = scratch->n;
     if (t->mode == RW_FORMAT_HEX)
         rc = unhex(scratch, raw);

@@ -12,7 +12,7 @@ static void hex(struct rw_buf *out, const uint8_t *p, size_t n)
 {
     static const char digits[] = "0123456789abcdef";
     uint8_t *to = rw_buf_extend(out, n * 2);
-    for (size_t i = 0; to && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         to[2 * i] = (uint8_t)digits[p[i] >> 4];
         to[2 * i + 1] = (uint8_t)digits[p[i] & 15];
     }

@@ -29,8 +29,7 @@ void rw_contents_json(struct rw_json *j, const struct rw_record *record)
 static void add_written(struct rw_json *j, const char *name, const void *json, size_t n)
 {
     rw_json_null(j, name);
-    if (!j->out->failed)
-        j->out->n -= strlen("null");
+    j->out->n -= strlen("null");
     rw_buf_add(j->out, json, n);
 }
 

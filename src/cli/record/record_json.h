@@ -30,7 +30,7 @@ struct rw_record_line {
  * Reads one line (record_read.c): what rw_record_json(), `rollway log export -f json` and `kcat -J`
  * write. A value is required, null or not; so are names without mistakes. Appends to scratch, first
  * making room for twice the line: it does not move when there was that much room already.
- * RW_E_NOT_FOUND: a blank line; RW_E_INVAL with words that say what is wrong; RW_E_NOMEM.
+ * RW_E_NOT_FOUND: a blank line; RW_E_INVAL with words that say what is wrong.
  */
 RW_MUST int rw_record_json_read(struct rw_str text, struct rw_buf *scratch,
                                 struct rw_record_line *line, struct rw_err *ret_err);

@@ -399,8 +399,7 @@ int rw_record_json_read(struct rw_str text, struct rw_buf *scratch, struct rw_re
         return rw_err_set(ret_err, RW_E_INVAL,
                           "this is UTF-16 or UTF-32: convert it, as with iconv -f UTF-16 -t UTF-8");
     r.scan.at = text.p;
-    if (!rw_buf_reserve(scratch, 2 * (size_t)text.n + 1))
-        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    (void)rw_buf_reserve(scratch, 2 * (size_t)text.n + 1);
     int rc = members(&r, text);
     keep_encoded_null(&line->decoded.key, &line->key);
     keep_encoded_null(&line->decoded.value, &line->value);

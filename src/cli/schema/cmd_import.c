@@ -27,8 +27,7 @@ static int read_text(struct rw_slice bytes, struct rw_schema_set *into, struct r
     bytes = plain.n > 0 ? rw_slice(plain.p, plain.n) : bytes;
     struct rw_str text = {(const char *)bytes.p, (int32_t)bytes.n};
     (void)rw_text_skip(&text, "\xef\xbb\xbf");
-    const int rc = plain.failed ? rw_err_set(err, RW_E_NOMEM, "out of memory")
-                                : rw_schema_set_read(into, text, err);
+    const int rc = rw_schema_set_read(into, text, err);
     rw_buf_deinit(&plain);
     return rc;
 }
@@ -168,8 +167,6 @@ static int run_export(struct rw_cli *cli, struct rw_cli_client *client, struct r
     int status = rc ? rw_cli_client_fail(client, rc) : RW_EXIT_OK;
     if (!status)
         rw_schema_set_write(&all, is_file ? &text : rw_cli_out(cli));
-    if (!status && text.failed)
-        status = rw_cli_out_of_memory(cli);
     if (!status && is_file && (rc = rw_file_replace(rw_os_env(), path, text.p, text.n, true)))
         status = rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
     if (!status && all.n_left_out > 0)

@@ -32,8 +32,6 @@ static int read_text(struct rw_cli *cli, const char *path, struct rw_buf *text)
         return rw_cli_fail(cli, error == ENOENT ? RW_EXIT_NOT_FOUND : RW_EXIT_FAILED, NULL,
                            "cannot read %s: %s", path,
                            error == EFBIG ? "a schema can be at most 1 MiB" : strerror(error));
-    if (text->failed)
-        return rw_cli_out_of_memory(cli);
     if (encoding == RW_ENCODING_UTF32 || !rw_utf8_valid(text->p, text->n))
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s is not UTF-8 or UTF-16 text", path);
     return RW_EXIT_OK;
@@ -88,7 +86,7 @@ static int write_body(struct rw_cli *cli, struct rw_str text, struct rw_arena *a
         status = add_reference(cli, rw_cli_list(cli, "reference", i), &j);
     rw_json_end(&j);
     rw_json_finish(&j);
-    return !status && body->failed ? rw_cli_out_of_memory(cli) : status;
+    return status;
 }
 
 static int offer_file(struct rw_cli_client *client, const char *before, struct rw_arena *arena,

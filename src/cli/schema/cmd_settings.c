@@ -19,10 +19,9 @@ static int change(struct rw_cli_client *client, struct setting s, const char *su
         rw_json_cstr(&j, s.put_as, value);
         rw_json_finish(&j);
     }
-    const int status = body.failed ? rw_cli_out_of_memory(client->cli)
-                                   : rw_cli_ask_subject(client, value ? "PUT" : "DELETE", s.path,
-                                                        subject, s.is_forced ? "?force=true" : "",
-                                                        rw_str(rw_buf_cstr(&body)), arena, &reply);
+    const int status = rw_cli_ask_subject(client, value ? "PUT" : "DELETE", s.path, subject,
+                                          s.is_forced ? "?force=true" : "",
+                                          rw_str(rw_buf_cstr(&body)), arena, &reply);
     rw_buf_deinit(&body);
     return status;
 }

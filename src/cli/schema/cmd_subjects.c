@@ -61,8 +61,6 @@ static int print_rows(struct rw_cli_client *client, struct rw_str list, const ch
     int status = RW_EXIT_OK;
     if (rc != RW_E_NOT_FOUND)
         status = rw_cli_registry_garbled(client);
-    else if (json.failed)
-        status = rw_cli_out_of_memory(cli);
     else if (n == 0 && subject)
         status =
             rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "rollway schema list --all shows what there is",
@@ -189,8 +187,6 @@ static int delete_versions(struct rw_cli *cli, struct rw_cli_client *client, str
     const char *after = rw_arena_printf(arena, "%s%s%s", version ? "/versions/" : "",
                                         version ? version : "", erases ? "?permanent=true" : "");
     struct rw_registry_reply reply;
-    if (!question)
-        return rw_cli_out_of_memory(cli);
     int status = version ? rw_cli_check_version(cli, version) : RW_EXIT_OK;
     const int64_t asked_us = rw_cluster_now(client->cluster);
     if (status || (status = rw_cli_confirm(cli, question)))

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/out_of_memory.h"
 #include "registry/members.h"
 #include "serde/record.h"
 
@@ -42,8 +43,6 @@ int rw_cli_decoder_new(struct rw_cli *cli, bool is_for_json, struct rw_cli_decod
     if (rw_cli_has(cli, "meta-only"))
         return rw_cli_usage(cli, "--meta-only cannot be combined with --decode");
     struct rw_cli_decoder *d = *ret_decoder = rw_zalloc(sizeof(*d));
-    if (!d)
-        return rw_cli_out_of_memory(cli);
     d->is_for_json = is_for_json;
     d->wants[RW_RECORD_KEY] = key;
     d->wants[RW_RECORD_VALUE] = value;
@@ -69,17 +68,14 @@ static bool has_key(const void *known, const void *key)
     return a->id == b->id && rw_uuid_eq(a->guid, b->guid);
 }
 
-/* NULL: no memory. */
 static struct known *entry_of(struct rw_cli_decoder *d, struct rw_schema_key key)
 {
     const uint64_t hash = rw_hash(&key.id, sizeof(key.id)) ^ rw_hash(&key.guid, sizeof(key.guid));
     struct known *k = rw_map_get(&d->known, hash, has_key, &key);
     if (k)
         return k;
-    if (!(k = rw_zalloc(sizeof(*k))) || rw_map_put(&d->known, hash, k)) {
-        rw_free(k);
-        return NULL;
-    }
+    k = rw_zalloc(sizeof(*k));
+    rw_assert_allocated(rw_map_put(&d->known, hash, k));
     k->key = key;
     return k;
 }
@@ -126,8 +122,6 @@ static int describe_part(struct rw_cli_decoder *d, const struct rw_framed *frame
     const struct rw_str json = {(const char *)d->json[part].p, (int32_t)d->json[part].n};
     struct rw_buf *branches = &d->branches[part];
     described->schema = name_schema(framed, &d->schema[part]);
-    if (d->schema[part].failed)
-        return RW_E_NOMEM;
     if (!d->is_for_json)
         return RW_OK;
     if (rw_schema_format(s) == RW_SCHEMA_PROTOBUF)
@@ -147,8 +141,6 @@ static int decode_part(struct rw_cli_decoder *d, const struct rw_format_record *
         return RW_OK;
     struct known *k = entry_of(d, framed.by_guid ? (struct rw_schema_key){-1, framed.guid}
                                                  : (struct rw_schema_key){.id = framed.id});
-    if (!k)
-        return rw_client_no_memory(&d->client.err);
     int rc = ask_if_due(d, shown->topic, k);
     if (rc || (!k->schema && rw_framed_is_number(&framed, part)))
         return rc;
@@ -182,7 +174,7 @@ int rw_cli_decode(struct rw_cli_decoder *d, struct rw_format_record *shown,
         return rc;
     }
     d->records++;
-    if (d->why.n || d->why.failed)
+    if (d->why.n)
         d->decoded.error = rw_buf_cstr(&d->why);
     if (d->decoded.error && d->undecoded++ == 0)
         rw_cli_note(d->client.cli, "%s, partition %d, offset %" PRId64 " does not decode: %s",

@@ -38,8 +38,7 @@ static int open_part(struct rw_part_encoder *p, struct rw_cli_client *client, co
     struct rw_arena arena = {0};
     const char *subject =
         rw_cli_string(cli, w.subject, rw_arena_printf(&arena, "%s%s", topic, w.suffix));
-    const int status =
-        subject ? fetch_schema(p, client, subject, version, &arena) : rw_cli_out_of_memory(cli);
+    const int status = fetch_schema(p, client, subject, version, &arena);
     rw_arena_deinit(&arena);
     p->message = rw_str(rw_cli_string(cli, w.message, NULL));
     if (!status && p->message.p && rw_schema_format(p->schema) != RW_SCHEMA_PROTOBUF)
@@ -96,8 +95,6 @@ static int encode_part(struct rw_part_encoder *p, const char *name,
     int rc = add_data(p, told, (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n}, &err);
     if (rc)
         return rw_err_set(ret_err, rc, "the %s does not match its schema: %s", name, err.text);
-    if (p->bytes.failed)
-        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     *bytes = rw_slice(p->bytes.p, p->bytes.n);
     rc = rw_framed_check_readable(*bytes, p->schema, &p->read_back, &err);
     return rc ? rw_err_set(ret_err, rc, "the %s could not be read again: %s", name, err.text) : rc;

@@ -53,7 +53,7 @@ static void add_login(struct other *o, struct rw_str in_url)
     else if (login)
         rw_buf_add(&pair, login, strcspn(login, "\r\n"));
     const char *user = rw_buf_cstr(&pair);
-    uint8_t *colon = pair.n > 0 && !pair.failed ? memchr(pair.p, ':', pair.n) : NULL;
+    uint8_t *colon = pair.n > 0 ? memchr(pair.p, ':', pair.n) : NULL;
     if (colon)
         *colon = 0;
     if (pair.n > 0)
@@ -61,7 +61,6 @@ static void add_login(struct other *o, struct rw_str in_url)
     else if (token && *token)
         rw_buf_printf(&o->call.headers, "Authorization: Bearer %.*s\r\n",
                       (int)strcspn(token, "\r\n"), token);
-    o->call.headers.failed |= pair.failed;
     rw_buf_deinit(&pair);
 }
 
@@ -109,10 +108,8 @@ static int exchange(struct other *o, struct rw_err *err)
     c->body_max = RW_SCHEMA_SET_BYTES_MAX;
     c->deadline_us = rw_mono_us(env->clock) + ANSWER_US;
     *err = (struct rw_err){0};
-    int rc = o->path.failed
-                 ? RW_E_NOMEM
-                 : rw_web_dial(c, env, &dialer, o->tls, NULL,
-                               rw_cli_int(o->cli, "connect-timeout", 5000) * 1000, &stream, err);
+    int rc = rw_web_dial(c, env, &dialer, o->tls, NULL,
+                         rw_cli_int(o->cli, "connect-timeout", 5000) * 1000, &stream, err);
     rc = rc ? rc : rw_web_exchange(c, env->clock, stream, err);
     rw_stream_close(stream);
     o->body = (struct rw_str){rw_buf_cstr(&c->answer.body), (int32_t)c->answer.body.n};
@@ -205,9 +202,8 @@ static int get_list(struct other *o, struct rw_str subject, bool with_deleted, s
         if (status || (o->call.answer.status == 404 && subject.n >= 0))
             return status;
         const int64_t n = o->call.answer.status == 200 ? add_page(o->body, list) : -1;
-        if (n < 0 || list->failed)
-            return n < 0 ? refuse_answer(o, "the response is not a schema registry list")
-                         : rw_cli_out_of_memory(o->cli);
+        if (n < 0)
+            return refuse_answer(o, "the response is not a schema registry list");
         const uint8_t *end = n ? memchr(list->p + before, '\n', list->n - before) : NULL;
         if (!end || (before && memcmp(list->p, list->p + before,
                                       (size_t)(end - list->p) - before + 1) == 0)) {

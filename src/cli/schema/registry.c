@@ -47,11 +47,9 @@ static int parse_next(struct closure *all, struct rw_str object)
         n++;
     struct rw_schema_reference *references =
         rw_arena_array(&all->arena, n + 1, sizeof(*references));
-    void *room = rw_array_grow((void *)all->schemas, all->n, &all->cap, sizeof(struct rw_schema *));
-    all->schemas = room ? (struct rw_schema **)room : all->schemas;
-    int rc = !references || !room ? RW_E_NOMEM
-             : format < 0         ? RW_E_CORRUPT
-                                  : rw_member_text(&schema, &all->arena, &text);
+    all->schemas = (struct rw_schema **)rw_array_grow((void *)all->schemas, all->n, &all->cap,
+                                                      sizeof(struct rw_schema *));
+    int rc = format < 0 ? RW_E_CORRUPT : rw_member_text(&schema, &all->arena, &text);
     n = 0;
     for (struct rw_json_scan s = elements_of(&list); !rc && rw_json_next_element(&s, &v) == RW_OK;)
         rc = read_reference(all, v.text, &references[n++]);
@@ -92,9 +90,8 @@ int rw_cli_registry_schema(struct rw_cli_client *client, const char *topic,
     struct rw_registry_reply reply = {0};
     struct rw_buf target = {0};
     write_target(topic, key, &target);
-    int rc = target.failed ? rw_client_no_memory(&client->err)
-                           : rw_schemas_call(&client->admin, "GET", rw_buf_cstr(&target),
-                                             RW_STR_NULL, &all.arena, &reply);
+    int rc = rw_schemas_call(&client->admin, "GET", rw_buf_cstr(&target), RW_STR_NULL, &all.arena,
+                             &reply);
     if (reply.code == RW_REGISTRY_BAD_SCHEMA)
         rc = RW_E_INVAL;
     else if (!rc && (rc = parse_closure(&all, reply.body)))

@@ -12,14 +12,11 @@ int rw_cli_ask_subject(struct rw_cli_client *client, const char *method, const c
     *ret_reply = (struct rw_registry_reply){0};
     if (subject && !*subject)
         return rw_cli_usage(client->cli, "a subject's name cannot be empty");
-    if (!after)
-        return rw_cli_out_of_memory(client->cli);
     rw_buf_add(&target, before, strlen(before) - !subject);
     rw_url_put_escaped(&target, rw_str(subject));
     rw_buf_add_str(&target, after);
-    const int rc = target.failed ? rw_client_no_memory(&client->err)
-                                 : rw_schemas_call(&client->admin, method, rw_buf_cstr(&target),
-                                                   body, arena, ret_reply);
+    const int rc =
+        rw_schemas_call(&client->admin, method, rw_buf_cstr(&target), body, arena, ret_reply);
     rw_buf_deinit(&target);
     if (rc == RW_E_NOT_FOUND)
         rw_client_hint(&client->err, "rollway schema list --all shows what there is");

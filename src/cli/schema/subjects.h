@@ -17,5 +17,5 @@ int rw_cli_get_version(struct rw_cli_client *client, const char *subject, const 
 int rw_cli_registry_garbled(struct rw_cli_client *client);
 /* With --json, prints the registry's answer as it is and returns true. */
 bool rw_cli_print_reply(struct rw_cli *cli, const struct rw_registry_reply *reply);
-/* The text of a member of an object, or its digits. Null: there is none, or no memory. */
+/* The text of a member of an object, or its digits. Null: there is none. */
 struct rw_str rw_cli_member_of(struct rw_str object, const char *name, struct rw_arena *arena);

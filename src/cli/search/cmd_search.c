@@ -65,7 +65,6 @@ static int add_query(struct command *c)
             rw_buf_printf(&text, " | limit %d", c->follows ? FOLLOW_LINES : TERMINAL_LINES);
     }
     rw_web_add_field(&c->request.call.form, "query", rw_buf_cstr(&text));
-    c->request.call.form.failed |= text.failed;
     rw_buf_deinit(&text);
     return exit_code;
 }
@@ -99,7 +98,6 @@ static void add_options(struct command *c)
     add_time(c, "until", "end");
     rw_web_add_field(&r->call.form, "progress",
                      c->progress.on && !rw_cli_has(c->cli, "csv") ? "1" : NULL);
-    r->call.form.failed |= topics.failed;
     rw_buf_deinit(&topics);
 }
 
@@ -111,7 +109,7 @@ static int flush_output(struct command *c, struct rw_buf *from)
         rw_progress_end(&c->progress);
     rw_buf_add(rw_cli_out(c->cli), from->p, from->n);
     from->n = 0;
-    return from->failed ? RW_E_NOMEM : rw_cli_flush(c->cli) ? RW_E_IO : RW_OK;
+    return rw_cli_flush(c->cli) ? RW_E_IO : RW_OK;
 }
 
 static void show_progress(struct command *c)

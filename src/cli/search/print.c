@@ -103,9 +103,6 @@ static void put_line(struct rw_search_printer *p, struct rw_buf *out, struct rw_
     line = rw_text_without_line_end(line);
     rw_buf_clear(&p->marks);
     uint8_t *marks = rw_buf_extend(&p->marks, 2 * (size_t)line.n + 1);
-    out->failed |= !marks;
-    if (!marks)
-        return;
     line = rw_text_remove_colours(memcpy(marks + line.n, line.p, (size_t)line.n), line.n);
     memset(marks, 0, (size_t)line.n);
     if (!is_context)

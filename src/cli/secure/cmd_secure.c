@@ -54,8 +54,6 @@ static int write_file(const struct securing *s, int node, const char *name, mode
 {
     struct rw_path path, draft;
     struct stat old;
-    if (text->failed)
-        return rw_cli_out_of_memory(s->cli);
     const char *to = path_of(s, node, name, &path), *from = path_of(s, node, ".new", &draft);
     unlink(from);
     const int fd = open(from, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
@@ -226,8 +224,6 @@ static int make_secrets(struct securing *s)
     rw_base64_encode(RW_BASE64_STANDARD, rw_slice(salted, rw_scram_size(mechanism)),
                      &s->admin_secret);
     s->plan.admin_secret = rw_buf_cstr(&s->admin_secret);
-    if (s->password.failed || s->admin_secret.failed)
-        return rw_cli_out_of_memory(s->cli);
     snprintf(name, sizeof(name), "Rollway cluster %s", s->cluster_id);
     return make_pair(s, &(struct rw_certificate_order){.common_name = name, .days = AUTHORITY_DAYS},
                      &s->ca_key, &s->ca_certificate);

@@ -49,7 +49,6 @@ __attribute__((format(printf, 3, 4))) static void put_setting(struct rw_buf *out
     rw_buf_vprintf(&value, format, args);
     va_end(args);
     rw_properties_write(out, rw_str(key), rw_str(rw_buf_cstr(&value)));
-    out->failed |= value.failed;
     rw_buf_deinit(&value);
 }
 
@@ -140,7 +139,6 @@ void rw_secure_node_settings(const struct rw_secure_plan *p, int node, struct rw
         rw_buf_add_str(out, "\n# The rest of the production checklist\n"
                             "auto.create.topics.enable=false\n"
                             "rollway.audit.topic=audit\n");
-    out->failed |= folder.failed;
     rw_buf_deinit(&folder);
 }
 

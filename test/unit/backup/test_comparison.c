@@ -21,7 +21,7 @@ static enum rw_match compare(bool is_compacted, const char *cluster, const char 
                                        : cluster[i] == '.'      ? RW_ONLY_SAVED
                                        : cluster[i] == saved[i] ? RW_IN_BOTH
                                                                 : RW_IN_BOTH_BUT_DIFFERENT;
-        assert_int_equal(rw_matching_see(&c, &record, where), RW_OK);
+        rw_matching_see(&c, &record, where);
     }
     return rw_matching_end(&c);
 }

@@ -13,7 +13,7 @@ static void make(struct rw_backup *b)
 {
     *b = (struct rw_backup){.data = true, .made_ms = 1700000000000};
     struct rw_backup_file f = {.name = "meta.properties", .size = 120, .crc = 0x0000abcd};
-    assert_int_equal(rw_backup_add_file(&b->files, &f), RW_OK);
+    rw_backup_add_file(&b->files, &f);
     for (int i = 0; i < 20; i++) {
         struct rw_backup_log log = {
             .start = i, .end = 1000 + i, .recovery = 2000, .high_watermark = i % 2 ? -1 : 900};
@@ -23,9 +23,9 @@ static void make(struct rw_backup *b)
             f = (struct rw_backup_file){.size = (uint64_t)j << 40,
                                         .crc = 0xffffffffu - (uint32_t)j};
             snprintf(f.name, sizeof(f.name), "%020d.log", j);
-            assert_int_equal(rw_backup_add_file(&log.files, &f), RW_OK);
+            rw_backup_add_file(&log.files, &f);
         }
-        assert_int_equal(rw_backup_add_log(b, &log), RW_OK);
+        rw_backup_add_log(b, &log);
     }
 }
 

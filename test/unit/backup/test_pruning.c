@@ -31,10 +31,10 @@ static void begin(struct world *w)
         .g = {&w->copy, .manifest = {.data = true, .is_generation = true}, .data = {DATA}},
         .writer = {&w->copy, .dir = DIR}};
     rw_sim_env_init(&w->sim, 1, NULL);
-    OK(rw_backup_copy_init(&w->copy, &w->sim.env));
+    rw_backup_copy_init(&w->copy, &w->sim.env);
     OK(rw_backup_make_dir(&w->copy, DEST));
     OK(rw_backup_make_dir(&w->copy, DATA));
-    OK(rw_backup_add_log(&w->g.manifest, &(struct rw_backup_log){.name = "t-0"}));
+    rw_backup_add_log(&w->g.manifest, &(struct rw_backup_log){.name = "t-0"});
     w->writer.log = w->g.manifest.logs;
 }
 

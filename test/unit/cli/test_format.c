@@ -1,7 +1,6 @@
 /* The format mini-language, both directions, and its mistakes. */
 #include "test_support.h"
 #include <stdlib.h>
-#include "base/mem.h"
 #include "cli/record/format.h"
 
 static struct rw_buf out;
@@ -157,21 +156,6 @@ static void mistakes(void **state)
         char error[160] = "";
         assert_int_equal(rw_format_parse(bad[i], false, &format, error), RW_E_INVAL);
         assert_true(strstr(error, "character") || strstr(error, "%"));
-    }
-}
-
-static void no_memory(void **state)
-{
-    (void)state;
-    for (uint64_t n = 1;; n++) {
-        char error[160] = "";
-        rw_mem_fail_at(n, 1);
-        int rc = rw_format_parse("%t x %h{%k=%v;}%d{strftime[%F]}\\n", false, &format, error);
-        rw_mem_fail_at(0, 0);
-        if (rc == RW_OK)
-            break;
-        assert_int_equal(rc, RW_E_NOMEM);
-        assert_true(n < 100);
     }
 }
 
@@ -371,7 +355,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(nulls, setup, teardown),
         cmocka_unit_test_setup_teardown(kcat_letters, setup, teardown),
         cmocka_unit_test(mistakes),
-        cmocka_unit_test_setup_teardown(no_memory, setup, teardown),
         cmocka_unit_test_setup_teardown(reads_lines, setup, input_teardown),
         cmocka_unit_test_setup_teardown(reads_fields, setup, input_teardown),
         cmocka_unit_test_setup_teardown(reads_sizes, setup, input_teardown),

@@ -1,6 +1,5 @@
 /* argv to command, options, operands; every kind of mistake has its sentence. */
 #include "test_support.h"
-#include "base/mem.h"
 #include "cli/parse.h"
 
 static const struct rw_option create_options[] = {
@@ -34,7 +33,7 @@ static struct rw_parsed parsed;
 static void parse(const char **argv, int argc)
 {
     /* main() gets char **; nothing writes through it. */
-    assert_int_equal(rw_parse(table, argc, (char **)(uintptr_t)argv, &parsed), RW_OK);
+    rw_parse(table, argc, (char **)(uintptr_t)argv, &parsed);
 }
 
 #define PARSE(...)                                                                                 \
@@ -201,17 +200,6 @@ static void mistakes(void **state)
     wrong("--json and --plain are mutually exclusive", "rollway topic list -h shows how");
 }
 
-static void no_memory(void **state)
-{
-    (void)state;
-    const char *argv[] = {"rollway", "verify"};
-    for (uint64_t n = 1; n <= 2; n++) {
-        rw_mem_fail_at(n, 0);
-        assert_int_equal(rw_parse(table, 2, (char **)(uintptr_t)argv, &parsed), RW_E_NOMEM);
-    }
-    rw_mem_fail_at(0, 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,7 +212,6 @@ int main(void)
         cmocka_unit_test_teardown(raw_commands_take_everything, teardown),
         cmocka_unit_test_teardown(options_may_be_cut_where_a_command_says_so, teardown),
         cmocka_unit_test(mistakes),
-        cmocka_unit_test(no_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
