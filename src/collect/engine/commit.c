@@ -33,15 +33,13 @@ static void end_batch(struct rw_collector *c)
     struct rw_slice finished;
     if (b->count == 0)
         return;
-    struct rw_lg_spooled *all = rw_array_grow(s->staged, s->n_staged, &s->staged_cap, sizeof(*all));
-    s->staged = all ? all : s->staged;
-    const int rc = all ? rw_builder_finish(b, &finished) : RW_E_NOMEM;
+    s->staged = rw_array_grow(s->staged, s->n_staged, &s->staged_cap, sizeof(*s->staged));
+    const int rc = rw_builder_finish(b, &finished);
     rw_collect_fail(c, rc);
     if (!rc) {
-        struct rw_lg_spooled *batch = &all[s->n_staged++];
+        struct rw_lg_spooled *batch = &s->staged[s->n_staged++];
         *batch = (struct rw_lg_spooled){s->lane, .header = b->header, .count = b->count};
         rw_buf_add(&batch->bytes, finished.p, finished.n);
-        rw_collect_fail(c, batch->bytes.failed ? RW_E_NOMEM : RW_OK);
         s->staged_bytes += finished.n;
     }
     rw_builder_reset(b, 0);
@@ -103,7 +101,6 @@ static void put_commit(struct rw_collector *c, bool is_whole, struct rw_buf *out
                                          rw_str(c->o.topic),       text_of(&cursor),
                                          text_of(&c->o.patterns),  text_of(&c->lines.parts.cuts)};
     const size_t begin = rw_collect_begin_commit(out, &head);
-    out->failed |= cursor.failed;
     rw_buf_deinit(&cursor);
     if (!is_whole && s->forgotten.n > 0)
         rw_buf_add(out, s->forgotten.p, s->forgotten.n);
@@ -158,12 +155,10 @@ static int write_positions(struct rw_collector *c)
     struct rw_collect_store *s = &c->store;
     struct rw_buf commit = {0};
     const bool is_whole =
-        s->positions_bytes == 0 || s->forgotten.failed ||
+        s->positions_bytes == 0 ||
         s->positions_bytes > REWRITE_BYTES_MIN + REWRITE_FACTOR * s->snapshot_bytes;
     put_commit(c, is_whole, &commit);
-    const int rc = commit.failed ? RW_E_NOMEM
-                   : is_whole    ? replace_positions(c, &commit)
-                                 : append_positions(s, &commit);
+    const int rc = is_whole ? replace_positions(c, &commit) : append_positions(s, &commit);
     s->positions_bytes = rc ? 0 : s->positions_bytes + commit.n;
     rw_buf_deinit(&commit);
     return rc;

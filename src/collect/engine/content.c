@@ -199,8 +199,6 @@ static int begin_unpacking(struct rw_collect_content *c)
 {
     struct rw_collect_unpacking *u = c->unpacking = rw_zalloc(sizeof(*u));
     c->is_cut = false;
-    if (!u)
-        return RW_E_NOMEM;
     for (size_t i = 0; i < RW_COUNT(formats); i++) {
         const char *const argv[] = {formats[i].program, "-dc", NULL};
         if (c->ending == formats[i].ending && argv[0])
@@ -288,9 +286,8 @@ static int unpack(struct rw_collect_content *c, uint64_t from, uint64_t to)
         if (unwanted > 0)
             rw_buf_consume(&u->window, unwanted);
         u->window_at += unwanted;
-        rc = !rw_buf_reserve(&u->window, STEP_BYTES) ? RW_E_NOMEM
-             : u->child.pid                          ? step_program(c)
-                                                     : step_library(c);
+        (void)rw_buf_reserve(&u->window, STEP_BYTES);
+        rc = u->child.pid ? step_program(c) : step_library(c);
     }
     if (rc)
         rw_collect_content_rest(c);
@@ -315,8 +312,7 @@ static int read_packed(struct rw_collect_content *c, uint64_t at, size_t n, stru
 int rw_collect_content_read(struct rw_collect_content *c, uint64_t at, size_t n, struct rw_buf *out)
 {
     size_t got = 0;
-    if (!rw_buf_reserve(out, n + 1))
-        return RW_E_NOMEM;
+    (void)rw_buf_reserve(out, n + 1);
     if (c->ending)
         return read_packed(c, at, n, out);
     const int rc = read_plain(c->fd, at, out->p + out->n, n, &got);

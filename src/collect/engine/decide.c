@@ -117,12 +117,8 @@ static int gather_known(struct inquiry *q, struct rw_slice head)
         if (other->log != q->t->log &&
             rw_collect_openings_differ(&q->t->opening, opening_of(q->c, other)))
             continue;
-        struct rw_collect_known *all =
-            rw_array_grow(q->known, q->n_known, &q->known_cap, sizeof(*all));
-        if (!all)
-            return RW_E_NOMEM;
-        q->known = all;
-        all[q->n_known++] = (struct rw_collect_known){
+        q->known = rw_array_grow(q->known, q->n_known, &q->known_cap, sizeof(*q->known));
+        q->known[q->n_known++] = (struct rw_collect_known){
             .path = other->path,
             .log = other->log->path,
             .file = at->file,
@@ -358,10 +354,6 @@ void rw_collect_decide_all(struct rw_collector *c)
         c->n_trails + 1, sizeof(struct rw_collect_trail *));
     size_t n = 0;
     enum rw_collect_step step = RW_COLLECT_COPIES;
-    if (!undecided) {
-        rw_collect_fail(c, RW_E_NOMEM);
-        return;
-    }
     for (size_t i = 0; i < c->n_trails; i++) {
         if (c->trails[i]->role == RW_COLLECT_UNDECIDED)
             undecided[n++] = c->trails[i];

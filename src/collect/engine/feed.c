@@ -52,7 +52,6 @@ static void make_labels(struct rw_collector *c, struct rw_collect_log *log)
         rw_collect_add_label(&log->labels, RW_STR_LIT("host"), rw_str(c->host));
     rw_collect_add_label(&log->labels, RW_STR_LIT("filename"), rw_str(log->label));
     log->has_all_labels = !log->path || add_container_labels(c, log);
-    rw_collect_fail(c, log->labels.failed ? RW_E_NOMEM : RW_OK);
 }
 
 static void label_and_stage(void *collector, const struct rw_record *record)

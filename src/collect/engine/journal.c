@@ -266,10 +266,7 @@ static void take_end(struct rw_collector *c)
 static bool receive(struct rw_collector *c)
 {
     struct rw_collect_journal *j = &c->journal;
-    if (!rw_buf_reserve(&j->text, RW_COLLECT_READ_BYTES)) {
-        rw_collect_fail(c, RW_E_NOMEM);
-        return false;
-    }
+    (void)rw_buf_reserve(&j->text, RW_COLLECT_READ_BYTES);
     const ssize_t n = read(j->child.output, j->text.p + j->text.n, RW_COLLECT_READ_BYTES);
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) {
         take_end(c);

@@ -177,12 +177,9 @@ static void list_file(struct listing *l, int folder, const char *path, struct si
     e.listed.is_excluded = !s.is_matched && (s.log ? rw_collect_is_barred(c, s.log, path)
                                                    : rw_collect_is_excluded(c, path));
     e.listed.is_behind_link = s.log && strcmp(s.log->path, s.log->label) != 0;
-    struct entry *all = rw_array_grow(l->entries, l->n_entries, &l->entries_cap, sizeof(*all));
-    l->entries = all ? all : l->entries;
-    if (all && (e.path = rw_strdup(path)))
-        all[l->n_entries++] = e;
-    else
-        rw_collect_fail(c, RW_E_NOMEM);
+    e.path = rw_strdup(path);
+    l->entries = rw_array_grow(l->entries, l->n_entries, &l->entries_cap, sizeof(e));
+    l->entries[l->n_entries++] = e;
 }
 
 static void track_entry(struct rw_collector *c, struct entry *e)
@@ -199,7 +196,8 @@ static void track_entry(struct rw_collector *c, struct entry *e)
     }
     if (t) {
         see_again(c, t, e->path, &e->file, s);
-    } else if (s.log && (t = rw_collect_add_trail(c, s.log, e->path, &e->file))) {
+    } else if (s.log) {
+        t = rw_collect_add_trail(c, s.log, e->path, &e->file);
         t->at.is_rotated = s.is_rotated;
         t->is_history = s.is_rotated && !s.is_matched && s.log->is_new;
     } else {

@@ -51,7 +51,7 @@ int rw_collect_add_pattern(struct rw_buf *patterns, const char *given, bool excl
             rw_buf_printf(patterns, "/%.*s", part.n, part.p);
     }
     rw_buf_add_u8(patterns, 0);
-    return rc ? rc : patterns->failed ? RW_E_NOMEM : RW_OK;
+    return rc;
 }
 
 uint32_t rw_collect_pattern_id(const char *pattern)

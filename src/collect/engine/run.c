@@ -87,8 +87,6 @@ static int open_to_look(struct rw_collector *c)
 int rw_collector_open(const struct rw_collect_options *o, struct rw_collector **ret_c)
 {
     struct rw_collector *c = rw_zalloc(sizeof(*c));
-    if (!c)
-        return RW_E_NOMEM;
     c->o = *o;
     c->rules = usual_rules;
     c->watch.fd = -1;

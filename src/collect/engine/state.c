@@ -51,7 +51,7 @@ static struct rw_collect_log *add_stored_log(struct rw_collector *c,
 {
     struct rw_collect_log *log = rw_collect_add_log(c, place->log.p, place->label.p);
     struct rw_collect_target target;
-    if (!log || place->has_linked_by || strcmp(log->path, log->label) == 0)
+    if (place->has_linked_by || strcmp(log->path, log->label) == 0)
         return log;
     const int rc = rw_collect_follow(log->label, &target);
     if (!rc || rc == RW_COLLECT_REFUSED)
@@ -78,8 +78,7 @@ static int load_place(void *arg, const struct rw_collect_place *place)
         return RW_OK;
     struct rw_collect_log *log = rw_collect_find_log(c, place->log.p);
     log = log ? log : add_stored_log(c, place);
-    if (!log || !(t = rw_collect_add_trail(c, log, place->path.p, &place->file)))
-        return RW_E_NOMEM;
+    t = rw_collect_add_trail(c, log, place->path.p, &place->file);
     log->pattern = place->pattern;
     if (place->has_linked_by)
         log->linked_by = place->linked_by;
@@ -134,13 +133,11 @@ static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
         return rc;
     rw_buf_add(&c->earlier_patterns, head->patterns.p, (size_t)head->patterns.n);
     rw_buf_add(&c->lines.parts.cuts, head->cuts.p, (size_t)head->cuts.n);
-    if (c->lines.parts.cuts.failed)
-        return RW_E_NOMEM;
     if (head->patterns.n > 0 && head->patterns.p[head->patterns.n - 1])
         return RW_E_CORRUPT;
     if (c->o.only_looks)
         c->o.patterns = c->earlier_patterns;
-    return c->earlier_patterns.failed ? RW_E_NOMEM : RW_OK;
+    return RW_OK;
 }
 
 int rw_collect_load_state(struct rw_collector *c)

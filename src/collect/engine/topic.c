@@ -160,8 +160,6 @@ int rw_collect_topic_open(struct rw_collector *c, struct rw_cluster *cluster)
 {
     pthread_condattr_t monotonic;
     struct rw_collect_topic *t = c->asker = rw_zalloc(sizeof(*t));
-    if (!t)
-        return RW_E_NOMEM;
     t->c = c;
     t->name = c->o.topic;
     t->admin = (struct rw_admin){cluster, &t->err, c->o.note, .tell_arg = c->o.arg};

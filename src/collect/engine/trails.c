@@ -4,6 +4,7 @@
 #include "collect/engine/collect.h"
 #include "line/text.h"
 #include "log/format/path.h"
+#include "base/out_of_memory.h"
 
 void rw_collect_fail(struct rw_collector *c, int rc)
 {
@@ -84,14 +85,10 @@ struct rw_collect_log *rw_collect_add_log(struct rw_collector *c, const char *pa
                                           const char *label)
 {
     struct rw_collect_log *log = rw_zalloc(sizeof(*log));
-    if (log && (log->path = rw_strdup(path)) && (log->label = rw_strdup(label)) &&
-        rw_map_put(&c->logs, rw_hash_str(rw_str(path)), log) == RW_OK)
-        return log;
-    if (log)
-        rw_collect_log_deinit(log);
-    rw_free(log);
-    rw_collect_fail(c, RW_E_NOMEM);
-    return NULL;
+    log->path = rw_strdup(path);
+    log->label = rw_strdup(label);
+    rw_assert_allocated(rw_map_put(&c->logs, rw_hash_str(rw_str(path)), log));
+    return log;
 }
 
 void rw_collect_drop_empty_logs(struct rw_collector *c)
@@ -194,17 +191,12 @@ bool rw_collect_misses_inode(struct rw_collector *c, uint64_t inode)
 struct rw_collect_trail *rw_collect_add_trail(struct rw_collector *c, struct rw_collect_log *log,
                                               const char *path, const struct rw_collect_file *file)
 {
-    struct rw_collect_trail **all = (struct rw_collect_trail **)rw_array_grow(
+    c->trails = (struct rw_collect_trail **)rw_array_grow(
         (void *)c->trails, c->n_trails, &c->trails_cap, sizeof(struct rw_collect_trail *));
-    struct rw_collect_trail *t = all ? rw_zalloc(sizeof(*t)) : NULL;
-    c->trails = all ? all : c->trails;
-    if (!t || !(t->path = rw_strdup(path)) ||
-        (file->inode && rw_map_put(&c->inodes, hash_of(file->inode), t))) {
-        rw_free(t ? t->path : NULL);
-        rw_free(t);
-        rw_collect_fail(c, RW_E_NOMEM);
-        return NULL;
-    }
+    struct rw_collect_trail *t = rw_zalloc(sizeof(*t));
+    t->path = rw_strdup(path);
+    if (file->inode)
+        rw_assert_allocated(rw_map_put(&c->inodes, hash_of(file->inode), t));
     t->at = (struct rw_collect_place){.serial = ++c->last_serial, .file = *file};
     t->read = *file;
     t->log = log;
@@ -226,10 +218,6 @@ void rw_collect_move_trail(struct rw_collector *c, struct rw_collect_trail *t,
     if (log == t->log && !strcmp(path, t->path))
         return;
     char *copy = rw_strdup(path);
-    if (!copy) {
-        rw_collect_fail(c, RW_E_NOMEM);
-        return;
-    }
     rw_free(t->path);
     t->path = copy;
     t->log->n_trails--;
@@ -387,8 +375,6 @@ void rw_collect_start_over(struct rw_collector *c, struct rw_collect_trail *t)
 {
     struct rw_collect_trail *lost =
         rw_collect_add_trail(c, t->log, t->path, &(struct rw_collect_file){0});
-    if (!lost)
-        return;
     const uint64_t serial = lost->at.serial;
     lost->at = t->at;
     lost->at.serial = serial;
