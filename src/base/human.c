@@ -36,12 +36,6 @@ const char *rw_human_bytes(char buf[RW_HUMAN_SIZE], uint64_t bytes)
     return scaled(buf, bytes, 1024, units, " ");
 }
 
-const char *rw_human_count(char buf[RW_HUMAN_SIZE], uint64_t n)
-{
-    static const char *const units[] = {"", "k", "M", "G", "T", "P", "E"};
-    return scaled(buf, n, 1000, units, "");
-}
-
 const char *rw_human_grouped(char buf[RW_HUMAN_SIZE], int64_t n)
 {
     char digits[24];

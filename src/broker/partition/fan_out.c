@@ -240,11 +240,6 @@ void rw_fan_start(struct rw_fan *f, int64_t timeout_us)
     fan_message_returned(f);
 }
 
-void rw_fan_again(struct rw_fan *f, int64_t timeout_us)
-{
-    rw_fan_start(f, timeout_us);
-}
-
 static void each_look(struct rw_fan_leg *leg)
 {
     for (struct rw_fan_item *i = leg->first; i; i = i->next)

@@ -85,8 +85,6 @@ void *rw_fan_new_item(struct rw_fan *f, size_t size, struct rw_uuid topic_id, in
 void rw_fan_start(struct rw_fan *f, int64_t timeout_us);
 /* Ends waiting legs; done() follows. Does nothing when it was called before in this round. */
 void rw_fan_stop(struct rw_fan *f);
-/* For another round with the same items: after done(). */
-void rw_fan_again(struct rw_fan *f, int64_t timeout_us);
 void rw_fan_leg_done(struct rw_shard *owner, struct rw_fan_leg *leg);
 /* Reading that may wait for the disk: read() runs as a job and may use the logs of the items with
  * `reads` set (the [R] functions; a partition that is deleted meanwhile outlives it), then() on the

@@ -20,15 +20,6 @@ void rw_pressure_config_init(struct rw_pressure_config *c)
                                      .throttle_max_ms = 1000};
 }
 
-int rw_pressure_config_check(const struct rw_pressure_config *c)
-{
-    bool fine = c->warn_percent > 0 && c->warn_percent <= c->throttle_percent &&
-                c->throttle_percent <= c->refuse_percent && c->refuse_percent <= 100 &&
-                c->hysteresis_percent >= 0 && c->hysteresis_percent < c->warn_percent &&
-                c->throttle_max_ms >= 0;
-    return fine ? RW_OK : RW_E_INVAL;
-}
-
 bool rw_pressure_config_order(struct rw_pressure_config *c)
 {
     const struct rw_pressure_config was = *c;
@@ -115,10 +106,4 @@ int64_t rw_pressure_room(const struct rw_pressure_config *c, uint64_t total, uin
     const uint64_t by_percent = total / 100 * (uint64_t)(100 - c->throttle_percent),
                    least = free_min(c, total), kept = by_percent > least ? by_percent : least;
     return (int64_t)available - (int64_t)(kept < INT64_MAX / 1024 ? kept : INT64_MAX / 1024);
-}
-
-const char *rw_pressure_name(enum rw_pressure_level level)
-{
-    static const char *const names[] = {"none", "warn", "throttle", "refuse"};
-    return names[level];
 }

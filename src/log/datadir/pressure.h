@@ -29,8 +29,6 @@ struct rw_pressure_config {
 
 /* What is written above. */
 void rw_pressure_config_init(struct rw_pressure_config *c);
-/* RW_E_INVAL unless 0 < warn <= throttle <= refuse <= 100 and hysteresis in [0, warn). */
-RW_MUST int rw_pressure_config_check(const struct rw_pressure_config *c);
 /* Percentages that decrease in the order above are lowered to the one after them: refusing comes no
  * later than it was to, and warnings and delays before it. Returns whether there were any. */
 bool rw_pressure_config_order(struct rw_pressure_config *c);
@@ -54,5 +52,3 @@ void rw_pressure_step(struct rw_pressure *p, const struct rw_pressure_config *c,
                       uint64_t available, struct rw_pressure_step *ret_step);
 /* What may be written before producers are throttled or refused; negative: so much too much. */
 int64_t rw_pressure_room(const struct rw_pressure_config *c, uint64_t total, uint64_t available);
-/* "none", "warn", "throttle", "refuse". */
-const char *rw_pressure_name(enum rw_pressure_level level);

@@ -16,10 +16,6 @@ static void bytes_and_counts(void **state)
     assert_string_equal(rw_human_bytes(b, 102390), "100 KiB");
     assert_string_equal(rw_human_bytes(b, 1048575), "1.00 MiB");
     assert_string_equal(rw_human_bytes(b, UINT64_MAX), "16.0 EiB");
-    assert_string_equal(rw_human_count(b, 999), "999");
-    assert_string_equal(rw_human_count(b, 1000), "1.00k");
-    assert_string_equal(rw_human_count(b, 999999), "1.00M");
-    assert_string_equal(rw_human_count(b, 3450000), "3.45M");
 }
 
 static void durations(void **state)

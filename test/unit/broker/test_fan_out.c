@@ -504,7 +504,7 @@ static void another_round(void **state)
     settle();
     fire();
     settle();
-    rw_fan_again(fan, 1000); /* what stopped the first does not stop the second */
+    rw_fan_start(fan, 1000); /* what stopped the first does not stop the second */
     settle();
     assert_int_equal(done_count, 1);
     fire();

@@ -14,7 +14,6 @@ static struct rw_pressure_step step(struct rw_pressure *p, uint64_t total, uint6
     struct rw_pressure_config c;
     struct rw_pressure_step s;
     rw_pressure_config_init(&c);
-    assert_int_equal(rw_pressure_config_check(&c), RW_OK);
     rw_pressure_step(p, &c, total, available, &s);
     assert_int_equal(s.level, p->level);
     assert_int_equal(s.refuse, s.level == RW_PRESSURE_REFUSE);
@@ -108,14 +107,6 @@ static void odd_inputs(void **state)
     struct rw_pressure p = {.level = RW_PRESSURE_REFUSE};
     assert_int_equal(step(&p, 0, 0).level, RW_PRESSURE_NONE);
     assert_int_equal(step(&p, 10, 20).level, RW_PRESSURE_NONE);
-    struct rw_pressure_config c;
-    rw_pressure_config_init(&c);
-    c.throttle_percent = 79;
-    assert_int_equal(rw_pressure_config_check(&c), RW_E_INVAL);
-    rw_pressure_config_init(&c);
-    c.refuse_percent = 101;
-    assert_int_equal(rw_pressure_config_check(&c), RW_E_INVAL);
-    assert_string_equal(rw_pressure_name(RW_PRESSURE_THROTTLE), "throttle");
 }
 
 static void order(void **state)
@@ -132,12 +123,11 @@ static void order(void **state)
         c.warn_percent = r[0];
         c.throttle_percent = r[1];
         c.refuse_percent = r[2];
-        bool wrong = rw_pressure_config_check(&c) != RW_OK;
+        bool wrong = r[0] > r[1] || r[1] > r[2];
         assert_int_equal(rw_pressure_config_order(&c), wrong);
         assert_int_equal(c.warn_percent, r[3]);
         assert_int_equal(c.throttle_percent, r[4]);
         assert_int_equal(c.refuse_percent, r[5]);
-        assert_int_equal(rw_pressure_config_check(&c), RW_OK);
         assert_false(rw_pressure_config_order(&c));
     }
 }
