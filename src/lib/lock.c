@@ -12,7 +12,7 @@
 #include <time.h>
 
 #include "log/format/checkpoint.h"
-#include "log/datadir/dir_lock.h"
+#include "log/datadir/dir.h"
 #include "os/inherited.h"
 
 static pthread_mutex_t writers_mutex = PTHREAD_MUTEX_INITIALIZER;

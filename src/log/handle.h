@@ -203,12 +203,12 @@ static inline bool rw_log_is_served(const struct rw_log *log)
     return !log->read_only && (log->kind == RW_LOG_PARTITION || log->is_replica);
 }
 
-static inline void rw_log_lock(struct rw_log *log)
+static inline void rw_log_lock(const struct rw_log *log)
 {
     log->env->sync->lock(log->env->sync, log->mutex);
 }
 
-static inline void rw_log_unlock(struct rw_log *log)
+static inline void rw_log_unlock(const struct rw_log *log)
 {
     log->env->sync->unlock(log->env->sync, log->mutex);
 }

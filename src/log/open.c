@@ -250,14 +250,10 @@ int rw_log_close(struct rw_log *log, bool clean)
     if (!log)
         return RW_OK;
     int rc = atomic_load(&log->files.failure) ? RW_E_OFFLINE : RW_OK;
-    rw_log_lock(log);
     rw_log_take_token(log);
-    rw_log_unlock(log);
     if (clean && !rc && !log->read_only)
         rc = close_cleanly(log);
-    rw_log_lock(log);
     rw_log_give_token(log);
-    rw_log_unlock(log);
     if (clean && !log->read_only)
         rw_log_unlink_deleted(log, INT64_MAX);
     log_free(log);
@@ -266,13 +262,9 @@ int rw_log_close(struct rw_log *log, bool clean)
 
 int rw_log_settle(struct rw_log *log)
 {
-    rw_log_lock(log);
     rw_log_take_token(log);
-    rw_log_unlock(log);
     const int rc = atomic_load(&log->files.failure) ? RW_E_OFFLINE : close_cleanly(log);
-    rw_log_lock(log);
     rw_log_give_token(log);
-    rw_log_unlock(log);
     rw_log_unlink_deleted(log, INT64_MAX);
     return rc;
 }

@@ -109,15 +109,11 @@ void rw_pass_read_source(struct rw_compaction *c, size_t i)
 static int make_sources_durable(struct rw_compaction *c)
 {
     struct rw_log *log = c->log;
-    rw_log_lock(log);
     rw_log_take_token(log);
-    rw_log_unlock(log);
     int rc = rw_log_flush_all(log);
     if (!rc)
         rc = rw_log_rename_deleted(log);
-    rw_log_lock(log);
     rw_log_give_token(log);
-    rw_log_unlock(log);
     return rc;
 }
 

@@ -14,7 +14,6 @@
 #include "base/mem.h"
 #include "log/format/checkpoint.h"
 #include "log/recovery/create.h"
-#include "log/datadir/dir_lock.h"
 #include "log/datadir/inventory.h"
 #include "log/format/path.h"
 

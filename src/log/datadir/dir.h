@@ -98,3 +98,6 @@ void rw_log_dir_set_broker_epoch(struct rw_log_dir *d, int64_t epoch);
 int64_t rw_log_dir_broker_epoch(const struct rw_log_dir *d);
 /* clean: leaves the clean-shutdown mark (every log was closed cleanly). d may be NULL. */
 void rw_log_dir_close(struct rw_log_dir *d, bool clean);
+
+/* For programs that fork. */
+struct rw_file *rw_log_dir_lock_file(const struct rw_log_dir *d);

@@ -225,18 +225,14 @@ static int with_token(struct rw_log *log, int64_t offset,
     if (log->compact.pass)
         return RW_E_AGAIN;
     rw_tail_drop(log);
-    rw_log_lock(log);
     rw_log_take_token(log);
-    rw_log_unlock(log);
     int rc = rw_log_forget_compacted(log, offset);
     if (!rc)
         rc = rw_resume_find(log, act == restart_at ? 0 : offset, &point);
     if (!rc)
         rc = act(log, offset, &point);
     rw_buf_deinit(&point.file);
-    rw_log_lock(log);
     rw_log_give_token(log);
-    rw_log_unlock(log);
     return rc;
 }
 

@@ -164,13 +164,9 @@ void rw_log_unlink_deleted(struct rw_log *log, int64_t now_ms)
 {
     struct rw_segment *s;
     if (!rw_log_state(log) && rw_log_first_named(log)) {
-        rw_log_lock(log);
         rw_log_take_token(log);
-        rw_log_unlock(log);
         int rc = rw_log_rename_deleted(log);
-        rw_log_lock(log);
         rw_log_give_token(log);
-        rw_log_unlock(log);
         if (rc && !rw_log_state(log))
             rw_diag(log->env->diag, RW_WARN, "log", "deleted segments keep their files for now",
                     rw_kv_str("dir", log->dir), rw_kv_code("error", rc));

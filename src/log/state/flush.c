@@ -17,16 +17,26 @@
 
 void rw_log_take_token(struct rw_log *log)
 {
+    rw_log_lock(log);
     /* Without a limit: who has the token is in a sync and will come back. */
     while (log->state.flushing)
         (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex, -1);
     log->state.flushing = true;
+    rw_log_unlock(log);
+}
+
+/* [L] */
+static void release_token(struct rw_log *log)
+{
+    log->state.flushing = false;
+    log->env->sync->broadcast(log->env->sync, log->flushed);
 }
 
 void rw_log_give_token(struct rw_log *log)
 {
-    log->state.flushing = false;
-    log->env->sync->broadcast(log->env->sync, log->flushed);
+    rw_log_lock(log);
+    release_token(log);
+    rw_log_unlock(log);
 }
 
 /* The first segment with something unsynced; they form a suffix of the list. [L] */
@@ -299,7 +309,7 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
             rw_log_unlock(log);
             rc = flush_with_token(log, target);
             rw_log_lock(log);
-            rw_log_give_token(log);
+            release_token(log);
             if (is_shortage(rc) && waits-- > 0) {
                 (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex,
                                            SHORTAGE_WAIT_US);

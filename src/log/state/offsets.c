@@ -117,51 +117,37 @@ void rw_log_set_corrupt_end(struct rw_log *log, int64_t end)
     atomic_store(&log->state.corrupt_end, end);
 }
 
-/* Taking the mutex changes nothing that a caller of a const function could see. */
-static struct rw_log *unconst(const struct rw_log *log)
-{
-    union {
-        const struct rw_log *in;
-        struct rw_log *out;
-    } u = {.in = log};
-    return u.out;
-}
-
 int64_t rw_log_recovery_point(const struct rw_log *log)
 {
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    int64_t point = atomic_load(&l->state.durable);
-    if (l->state.deleted_unsynced.first < point)
-        point = l->state.deleted_unsynced.first;
-    rw_log_unlock(l);
+    rw_log_lock(log);
+    int64_t point = atomic_load(&log->state.durable);
+    if (log->state.deleted_unsynced.first < point)
+        point = log->state.deleted_unsynced.first;
+    rw_log_unlock(log);
     return point;
 }
 
 uint64_t rw_log_bytes(const struct rw_log *log)
 {
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    uint64_t bytes = l->state.bytes;
-    rw_log_unlock(l);
+    rw_log_lock(log);
+    uint64_t bytes = log->state.bytes;
+    rw_log_unlock(log);
     return bytes;
 }
 
 size_t rw_log_segments(const struct rw_log *log)
 {
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    size_t n = l->state.segments_n;
-    rw_log_unlock(l);
+    rw_log_lock(log);
+    size_t n = log->state.segments_n;
+    rw_log_unlock(log);
     return n;
 }
 
 int32_t rw_log_latest_epoch(const struct rw_log *log)
 {
-    struct rw_log *l = unconst(log);
-    rw_log_lock(l);
-    int32_t epoch = rw_epochs_latest(&l->state.epochs);
-    rw_log_unlock(l);
+    rw_log_lock(log);
+    int32_t epoch = rw_epochs_latest(&log->state.epochs);
+    rw_log_unlock(log);
     return epoch;
 }
 

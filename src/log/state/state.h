@@ -62,7 +62,7 @@ RW_MUST int rw_log_rename_deleted(struct rw_log *log);
 
 /* ---- flush.c ---- */
 
-/* Waits for the flush token and takes it. The mutex must be held. */
+/* Waits for the flush token and takes it. Neither is called with the mutex. */
 void rw_log_take_token(struct rw_log *log);
 void rw_log_give_token(struct rw_log *log);
 /* rw_log_flush() for who holds the token; the mutex is not held. */

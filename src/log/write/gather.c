@@ -95,9 +95,7 @@ int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s)
     const bool has_arrived = rc || size > s->size;
     if (!has_arrived && !s->batches.is_ahead)
         return RW_OK;
-    rw_log_lock(log);
     rw_log_take_token(log);
-    rw_log_unlock(log);
     rc = rw_batch_index_cut(log, s, s->size);
     if (!rc && has_arrived) {
         rc = s->file->ops->truncate(s->file, s->size);
@@ -107,9 +105,7 @@ int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s)
         rc = s->file->ops->sync_full(s->file);
     if (rc)
         rw_log_fail(log, rc, "cutting off a torn append", atomic_load(&log->state.end));
-    rw_log_lock(log);
     rw_log_give_token(log);
-    rw_log_unlock(log);
     return rc;
 }
 

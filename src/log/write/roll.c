@@ -80,15 +80,11 @@ static int sync_oldest_files(struct rw_log *log)
 {
     if (!rw_file_cache_wants_sync(log->files.cache))
         return RW_OK;
-    rw_log_lock(log);
     rw_log_take_token(log);
-    rw_log_unlock(log);
     int rc = rw_file_cache_sync_excess(log->files.cache);
     if (rc)
         rc = rw_log_fail(log, rc, "syncing a sealed segment", atomic_load(&log->state.durable));
-    rw_log_lock(log);
     rw_log_give_token(log);
-    rw_log_unlock(log);
     return rc;
 }
 
