@@ -11,6 +11,7 @@
 
 #include "base/mem.h"
 #include "log/format/reader_name.h"
+#include "log/format/checkpoint.h"
 
 #define GENERATION_NAME ".truncations"
 
@@ -34,12 +35,10 @@ int rollway_fence_generation(const struct rollway_log *log, uint64_t *ret_genera
 
 int rollway_fence_raise(const struct rollway_log *log)
 {
-    struct rw_path path;
     struct rw_file *file = NULL;
     uint64_t generation;
-    int rc = rw_path_join(&path, log->dir, GENERATION_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &file);
+    int rc =
+        rw_file_open_in(log->env, log->dir, GENERATION_NAME, RW_OPEN_WRITE | RW_OPEN_CREATE, &file);
     if (!rc)
         rc = file->ops->size(file, &generation);
     if (!rc)

@@ -150,14 +150,11 @@ struct rewind {
 static int rewind_reader(void *arg, const char *name)
 {
     const struct rewind *r = arg;
-    struct rw_path path;
     struct rw_file *file = NULL;
     int64_t offset;
     if (!rw_reader_is_file_name(name))
         return RW_OK;
-    int rc = rw_path_join(&path, r->log->dir, name, NULL);
-    if (!rc)
-        rc = rw_vfs_open(r->log->env->vfs, path.s, RW_OPEN_WRITE, &file);
+    int rc = rw_file_open_in(r->log->env, r->log->dir, name, RW_OPEN_WRITE, &file);
     if (!rc)
         rc = rollway_lock_file(r->log, file, LOCK_TIMEOUT_MS);
     if (!rc)

@@ -49,10 +49,7 @@ static int remove_own(struct rollway_log *log)
     static const char *const names[] = {RW_RECOVERY_NAME, RW_START_NAME, RW_CLOSE_MARK_NAME};
     int rc = RW_OK;
     for (size_t i = 0; i < RW_COUNT(names) && !rc; i++) {
-        struct rw_path path;
-        rc = rw_path_join(&path, log->dir, names[i], NULL);
-        if (!rc)
-            rc = rw_file_remove(log->env, path.s);
+        rc = rw_file_unlink_in(log->env, log->dir, names[i]);
     }
     return rc;
 }

@@ -11,11 +11,9 @@
 
 int rw_producer_floor_write(const struct rw_env *env, const char *data_dir, int64_t id)
 {
-    struct rw_path path;
     char text[32];
     const int n = snprintf(text, sizeof(text), "%" PRId64 "\n", id);
-    const int rc = rw_path_join(&path, data_dir, FILE_NAME, NULL);
-    return rc ? rc : rw_file_replace(env, path.s, text, (size_t)n, true);
+    return rw_file_replace_in(env, data_dir, FILE_NAME, text, (size_t)n, true);
 }
 
 int rw_producer_floor_read(const struct rw_env *env, const char *data_dir, int64_t *ret_id,

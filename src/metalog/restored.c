@@ -55,11 +55,9 @@ int rw_restored_add_records(const struct rw_meta *meta, int64_t now_ms,
 
 int rw_restored_write(const struct rw_env *env, const char *data_dir, struct rw_restored r)
 {
-    struct rw_path path;
     char text[48];
     const int n = snprintf(text, sizeof(text), "%" PRId64 " %" PRId64 "\n", r.time_ms, r.end);
-    const int rc = rw_path_join(&path, data_dir, FILE_NAME, NULL);
-    return rc ? rc : rw_file_replace(env, path.s, text, (size_t)n, true);
+    return rw_file_replace_in(env, data_dir, FILE_NAME, text, (size_t)n, true);
 }
 
 int rw_restored_read(const struct rw_env *env, const char *data_dir,

@@ -162,12 +162,9 @@ int rw_quorum_state_read(const struct rw_env *env, const char *dir, int32_t node
                          struct rw_quorum_state *ret_state)
 {
     struct rw_buf text = {0};
-    struct rw_path path;
     *ret_state = (struct rw_quorum_state){
         .leader_id = node_id, .vote.id = -1, .other_voter = -1, .other_broker = -1};
-    int rc = rw_path_join(&path, dir, NAME, NULL);
-    if (rc == RW_OK)
-        rc = rw_file_load(env, path.s, &text);
+    int rc = rw_file_load_in(env, dir, NAME, &text);
     if (rc == RW_OK)
         rc = read_text(&text, ret_state);
     rw_buf_deinit(&text);
@@ -208,10 +205,7 @@ int rw_quorum_state_mark(const struct rw_env *env, const char *dir, struct rw_ra
 int rw_quorum_state_sync(const struct rw_env *env, const char *dir)
 {
     struct rw_file *file = NULL;
-    struct rw_path path;
-    int rc = rw_path_join(&path, dir, NAME, NULL);
-    if (rc == RW_OK)
-        rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE, &file);
+    int rc = rw_file_open_in(env, dir, NAME, RW_OPEN_WRITE, &file);
     if (rc == RW_OK)
         rc = file->ops->sync_data(file);
     rw_file_close(file);

@@ -87,7 +87,6 @@ static int end_job(struct saving *s)
 static int write_whole(struct saving *s, struct rw_buf *bytes)
 {
     const struct rw_partition *p = s->held;
-    struct rw_path path;
     rw_cold_file_encode(&s->file, bytes);
     if (bytes->failed)
         return RW_E_NOMEM;
@@ -96,9 +95,7 @@ static int write_whole(struct saving *s, struct rw_buf *bytes)
     s->more_bytes = 0;
     int rc = rw_log_dir_mark_cold(p->shard->broker->store->dir);
     if (!rc)
-        rc = rw_path_join(&path, p->dir, RW_ROWS_NAME, NULL);
-    if (!rc)
-        rc = rw_file_replace(p->shard->env, path.s, bytes->p, bytes->n, true);
+        rc = rw_file_replace_in(p->shard->env, p->dir, RW_ROWS_NAME, bytes->p, bytes->n, true);
     return rc || !rw_file_is_in(p->shard->env, p->dir, RW_MORE_ROWS_NAME)
                ? rc
                : rw_file_remove_in(p->shard->env, p->dir, RW_MORE_ROWS_NAME);

@@ -105,14 +105,11 @@ void rw_origin_note_applied(const struct rw_uplink *u)
 {
     const struct rw_env *env = u->zero->env;
     struct rw_file *file = NULL;
-    struct rw_path path;
     char line[APPLIED_BYTES + 1];
     if (rw_uuid_is_zero(u->follower.origin) || u->member.stage < RW_STAGE_STARTING)
         return;
     format_applied(u->follower.offset, line);
-    int rc = rw_path_join(&path, u->config->log_dirs, NAME, NULL);
-    if (rc == RW_OK)
-        rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE, &file);
+    int rc = rw_file_open_in(env, u->config->log_dirs, NAME, RW_OPEN_WRITE, &file);
     if (rc == RW_OK)
         rc = rw_file_write_at(file, ID_BYTES, line, strlen(line));
     rw_file_close(file);

@@ -261,11 +261,8 @@ void rw_partition_cold_before_open(struct rw_partition *p)
 static int load_bytes(const struct rw_partition *p, const char *name, struct rw_buf *bytes)
 {
     struct rw_file *file = NULL;
-    struct rw_path path;
     uint64_t size = 0;
-    int rc = rw_path_join(&path, p->dir, name, NULL);
-    if (!rc)
-        rc = rw_vfs_open(p->shard->env->vfs, path.s, RW_OPEN_READ, &file);
+    int rc = rw_file_open_in(p->shard->env, p->dir, name, RW_OPEN_READ, &file);
     if (!rc)
         rc = file->ops->size(file, &size);
     rw_buf_clear(bytes);

@@ -501,12 +501,9 @@ static int remove_unnamed(const char *dir, const struct rw_backup_files *files)
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     for (size_t i = 0; i < names.n && !rc; i++) {
-        struct rw_path path;
         if (rw_backup_files_have(files, names.at[i]))
             continue;
-        rc = rw_path_join(&path, dir, names.at[i], NULL);
-        if (!rc)
-            rc = rw_file_remove(rw_os_env(), path.s);
+        rc = rw_file_unlink_in(rw_os_env(), dir, names.at[i]);
     }
     rw_log_names_free(&names);
     return rc;

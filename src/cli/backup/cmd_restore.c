@@ -623,10 +623,8 @@ static int64_t high_watermark_of(const struct rw_backup_log *log)
 
 static int begin_data_dir(struct restore *r)
 {
-    struct rw_path path;
-    int rc = rw_path_join(&path, r->place.s, RW_IDENTITY_FILE, NULL);
-    if (!rc)
-        rc = rw_file_replace(rw_os_env(), path.s, UNFINISHED, sizeof(UNFINISHED) - 1, true);
+    int rc = rw_file_replace_in(rw_os_env(), r->place.s, RW_IDENTITY_FILE, UNFINISHED,
+                                sizeof(UNFINISHED) - 1, true);
     if (!rc && r->broker)
         rc = write_checkpoint(r, RW_CHECKPOINT_RECOVERY_POINT, recovery_of);
     if (!rc && r->broker)

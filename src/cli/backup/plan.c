@@ -115,11 +115,8 @@ static int count_damaged_snapshots(struct rw_backup_plan *p)
     struct log_names names;
     int rc = rw_log_names(p->beside.real.s, rw_backup_is_metadata_snapshot, &names);
     for (size_t i = 0; i < names.n && !rc; i++) {
-        struct rw_path path;
         struct rw_buf bytes = {0};
-        rc = rw_path_join(&path, p->beside.real.s, names.at[i], NULL);
-        if (!rc)
-            rc = rw_file_load(rw_os_env(), path.s, &bytes);
+        rc = rw_file_load_in(rw_os_env(), p->beside.real.s, names.at[i], &bytes);
         p->damaged += !rc && !is_whole_snapshot(&bytes);
         rw_buf_deinit(&bytes);
     }

@@ -23,12 +23,9 @@ static int parse_progress(void *arg, char *line)
 
 int rw_log_load_compacted(struct rw_log *log)
 {
-    struct rw_path path;
     struct rw_buf text = {0};
     log->compact.progress = never_compacted;
-    int rc = rw_path_join(&path, log->dir, PROGRESS_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &text);
+    int rc = rw_file_load_in(log->env, log->dir, PROGRESS_NAME, &text);
     if (!rc)
         rc = rw_checkpoint_parse((const char *)text.p, text.n, parse_progress,
                                  &log->compact.progress);
@@ -42,12 +39,10 @@ int rw_log_load_compacted(struct rw_log *log)
 
 int rw_log_save_compacted(const struct rw_log *log, const struct rw_log_compacted *progress)
 {
-    struct rw_path path;
     char text[64];
     int n = snprintf(text, sizeof(text), "0\n1\n%" PRId64 " %" PRId64 "\n", progress->clean_offset,
                      progress->due_ms);
-    int rc = rw_path_join(&path, log->dir, PROGRESS_NAME, NULL);
-    return rc ? rc : rw_file_replace(log->env, path.s, text, (size_t)n, true);
+    return rw_file_replace_in(log->env, log->dir, PROGRESS_NAME, text, (size_t)n, true);
 }
 
 int rw_log_forget_compacted(struct rw_log *log, int64_t from)

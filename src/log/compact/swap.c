@@ -98,11 +98,9 @@ static bool is_replaced(const struct swap *swap, const char *name)
 static int remove_if_replaced(void *arg, const char *name)
 {
     const struct swap *swap = arg;
-    struct rw_path path;
     if (!is_replaced(swap, name))
         return RW_OK;
-    int rc = rw_path_join(&path, swap->log->dir, name, NULL);
-    return rc ? rc : rw_file_remove(swap->log->env, path.s);
+    return rw_file_unlink_in(swap->log->env, swap->log->dir, name);
 }
 
 int rw_swap_complete(const struct rw_log *log, int64_t base, int64_t end)

@@ -93,12 +93,9 @@ static int parse(const char *dir, const char *text, struct rw_log_dir_identity *
 int rw_identity_read(const struct rw_env *env, const char *dir,
                      struct rw_log_dir_identity *ret_identity, struct rw_err *ret_err)
 {
-    struct rw_path path;
     struct rw_buf text;
     rw_buf_init(&text);
-    int rc = rw_path_join(&path, dir, RW_IDENTITY_FILE, NULL);
-    if (!rc)
-        rc = rw_file_load(env, path.s, &text);
+    int rc = rw_file_load_in(env, dir, RW_IDENTITY_FILE, &text);
     if (rc)
         rw_err_set(ret_err, rc, "cannot read %s/" RW_IDENTITY_FILE ": %s", dir, rw_code_text(rc));
     else

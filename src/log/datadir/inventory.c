@@ -34,9 +34,7 @@ const char *rw_item_name(enum rw_item item)
 static int load_text(const struct rw_env *env, const char *dir, enum rw_item item,
                      struct rw_buf *text)
 {
-    struct rw_path path;
-    const int rc = rw_path_join(&path, dir, rw_item_name(item), NULL);
-    return rc ? rc : rw_file_load(env, path.s, text);
+    return rw_file_load_in(env, dir, rw_item_name(item), text);
 }
 
 static int load_offsets(const struct rw_inventory *inv, enum rw_item item,

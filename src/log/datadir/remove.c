@@ -21,12 +21,9 @@ struct removal {
 static int remove_one(void *arg, const char *name)
 {
     struct removal *r = arg;
-    struct rw_path path;
     if (strcmp(name, RW_METADATA_NAME) == 0)
         return RW_OK;
-    int rc = rw_path_join(&path, r->dir, name, NULL);
-    if (!rc)
-        rc = rw_file_remove(r->env, path.s);
+    int rc = rw_file_unlink_in(r->env, r->dir, name);
     if (!r->code)
         r->code = rc;
     return RW_OK;
@@ -36,16 +33,13 @@ static int remove_dir(const struct rw_env *env, const char *dir, bool in_place)
 {
     struct rw_vfs *vfs = env->vfs;
     struct removal r = {env, dir, RW_OK};
-    struct rw_path path;
     int rc = vfs->ops->list(vfs, dir, remove_one, &r);
     if (!rc)
         rc = r.code;
     if (!rc && in_place)
         rc = vfs->ops->sync_dir(vfs, dir);
     if (!rc)
-        rc = rw_path_join(&path, dir, RW_METADATA_NAME, NULL);
-    if (!rc)
-        rc = rw_file_remove(env, path.s);
+        rc = rw_file_unlink_in(env, dir, RW_METADATA_NAME);
     if (rc == RW_E_NOT_FOUND) /* it never got an id, or lost it the last time */
         rc = RW_OK;
     return rc ? rc : vfs->ops->rmdir(vfs, dir);

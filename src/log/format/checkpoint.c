@@ -90,12 +90,39 @@ int rw_file_remove(const struct rw_env *env, const char *path)
     return rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
 
-int rw_file_remove_in(const struct rw_env *env, const char *dir, const char *name)
+int rw_file_open_in(const struct rw_env *env, const char *dir, const char *name, unsigned flags,
+                    struct rw_file **ret_file)
 {
     struct rw_path path;
-    int rc = rw_path_join(&path, dir, name, NULL);
-    if (!rc)
-        rc = rw_file_remove(env, path.s);
+    const int rc = rw_path_join(&path, dir, name, NULL);
+    return rc ? rc : rw_vfs_open(env->vfs, path.s, flags, ret_file);
+}
+
+int rw_file_load_in(const struct rw_env *env, const char *dir, const char *name, struct rw_buf *out)
+{
+    struct rw_path path;
+    const int rc = rw_path_join(&path, dir, name, NULL);
+    return rc ? rc : rw_file_load(env, path.s, out);
+}
+
+int rw_file_replace_in(const struct rw_env *env, const char *dir, const char *name, const void *p,
+                       size_t n, bool durable)
+{
+    struct rw_path path;
+    const int rc = rw_path_join(&path, dir, name, NULL);
+    return rc ? rc : rw_file_replace(env, path.s, p, n, durable);
+}
+
+int rw_file_unlink_in(const struct rw_env *env, const char *dir, const char *name)
+{
+    struct rw_path path;
+    const int rc = rw_path_join(&path, dir, name, NULL);
+    return rc ? rc : rw_file_remove(env, path.s);
+}
+
+int rw_file_remove_in(const struct rw_env *env, const char *dir, const char *name)
+{
+    int rc = rw_file_unlink_in(env, dir, name);
     return rc ? rc : env->vfs->ops->sync_dir(env->vfs, dir);
 }
 
@@ -126,10 +153,7 @@ bool rw_file_is_in(const struct rw_env *env, const char *dir, const char *name)
 int rw_file_lock_in(const struct rw_env *env, const char *dir, const char *name,
                     struct rw_file **ret_file)
 {
-    struct rw_path path;
-    int rc = rw_path_join(&path, dir, name, NULL);
-    if (!rc)
-        rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, ret_file);
+    int rc = rw_file_open_in(env, dir, name, RW_OPEN_WRITE | RW_OPEN_CREATE, ret_file);
     return rc ? rc : (*ret_file)->ops->lock(*ret_file);
 }
 

@@ -28,6 +28,14 @@ RW_MUST int rw_file_remove_in(const struct rw_env *env, const char *dir, const c
  */
 RW_MUST int rw_copy_bytes(struct rw_file *source, uint64_t from, uint64_t to,
                           struct rw_file *target, uint64_t *at);
+/* rw_vfs_open(), rw_file_load(), rw_file_replace() and rw_file_remove() for dir/name. */
+RW_MUST int rw_file_open_in(const struct rw_env *env, const char *dir, const char *name,
+                            unsigned flags, struct rw_file **ret_file);
+RW_MUST int rw_file_load_in(const struct rw_env *env, const char *dir, const char *name,
+                            struct rw_buf *out);
+RW_MUST int rw_file_replace_in(const struct rw_env *env, const char *dir, const char *name,
+                               const void *p, size_t n, bool durable);
+RW_MUST int rw_file_unlink_in(const struct rw_env *env, const char *dir, const char *name);
 bool rw_file_is_in(const struct rw_env *env, const char *dir, const char *name);
 /* Opens or creates dir/name, and locks it. RW_E_LOCKED: another process has. The caller closes what
  * it finds in *ret_file, also after a failure. */

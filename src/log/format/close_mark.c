@@ -17,12 +17,9 @@ static int parse_mark(void *arg, char *line)
 
 int rw_close_mark_load(const struct rw_env *env, const char *dir, struct rw_close_mark *ret_mark)
 {
-    struct rw_path path;
     struct rw_buf text = {0};
     struct rw_close_mark mark = {0};
-    int rc = rw_path_join(&path, dir, RW_CLOSE_MARK_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(env, path.s, &text);
+    int rc = rw_file_load_in(env, dir, RW_CLOSE_MARK_NAME, &text);
     if (!rc)
         rc = rw_checkpoint_parse((const char *)text.p, text.n, parse_mark, &mark);
     rw_buf_deinit(&text);

@@ -31,12 +31,9 @@ static int parse(struct rw_str text, struct rw_uuid *ret_topic_id)
 
 int rw_partition_meta_load(const struct rw_env *env, const char *dir, struct rw_uuid *ret_topic_id)
 {
-    struct rw_path path;
     struct rw_buf text;
     rw_buf_init(&text);
-    int rc = rw_path_join(&path, dir, RW_METADATA_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(env, path.s, &text);
+    int rc = rw_file_load_in(env, dir, RW_METADATA_NAME, &text);
     if (!rc)
         rc = text.n > 4096
                  ? RW_E_CORRUPT

@@ -21,9 +21,7 @@ static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
 
 static int unlink_name(struct rw_log *log, const char *name)
 {
-    struct rw_path path;
-    int rc = rw_path_join(&path, log->dir, name, NULL);
-    return rc ? rc : rw_file_remove(log->env, path.s);
+    return rw_file_unlink_in(log->env, log->dir, name);
 }
 
 static int see_name(void *arg, const char *name)

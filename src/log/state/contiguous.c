@@ -13,11 +13,9 @@ bool rw_log_is_marked_contiguous(const struct rw_log *log)
 
 int rw_log_mark_contiguous(struct rw_log *log)
 {
-    struct rw_path path;
     struct rw_file *f = NULL;
-    int rc = rw_path_join(&path, log->dir, RW_CONTIGUOUS_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
+    int rc =
+        rw_file_open_in(log->env, log->dir, RW_CONTIGUOUS_NAME, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
     rw_file_close(f);
     log->state.contiguous = !rc;
     return rc;

@@ -44,11 +44,8 @@ void rw_log_truncate_epochs(struct rw_log *log, int64_t offset)
 
 int rw_log_load_epoch_checkpoint(struct rw_log *log, struct rw_log_evidence *e)
 {
-    struct rw_path path;
     struct rw_buf text = {0};
-    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &text);
+    int rc = rw_file_load_in(log->env, log->dir, RW_EPOCHS_NAME, &text);
     if (!rc)
         rc = rw_epochs_parse(&log->state.epochs, (const char *)text.p, text.n);
     e->epochs_crc = rc ? RW_NO_EPOCHS_CRC : (int64_t)rw_crc32c(0, text.p, text.n);

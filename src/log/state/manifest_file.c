@@ -13,11 +13,8 @@
  * would then bring back an older manifest, which denies what is about to be stored. */
 int rw_log_drop_cached_manifest(struct rw_log *log)
 {
-    struct rw_path path;
     struct rw_file *f;
-    int rc = rw_path_join(&path, log->dir, RW_MANIFEST_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_READ, &f);
+    int rc = rw_file_open_in(log->env, log->dir, RW_MANIFEST_NAME, RW_OPEN_READ, &f);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     rc = f->ops->sync_data(f);
@@ -30,11 +27,8 @@ int rw_log_drop_cached_manifest(struct rw_log *log)
 int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence)
 {
     struct rw_manifest_file *file = &log->state.manifest_file;
-    struct rw_path path;
     struct rw_buf bytes = {0};
-    int rc = rw_path_join(&path, log->dir, RW_MANIFEST_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &bytes);
+    int rc = rw_file_load_in(log->env, log->dir, RW_MANIFEST_NAME, &bytes);
     const int slots =
         rc ? 0 : rw_manifest_decode(bytes.p, bytes.n, &log->state.manifest, &file->sequence);
     if (rc != RW_E_NOT_FOUND)

@@ -77,12 +77,10 @@ static void take_labels(struct rw_manifest *m, const struct found *f)
 static int remove_label(void *arg, const char *name)
 {
     const struct found *f = arg;
-    struct rw_path path;
     int64_t value;
     if (label_of(name, &value) >= f->removes_below)
         return RW_OK;
-    const int rc = rw_path_join(&path, f->log->dir, name, NULL);
-    return rc ? rc : rw_file_remove(f->log->env, path.s);
+    return rw_file_unlink_in(f->log->env, f->log->dir, name);
 }
 
 static int remove_labels(struct found *f, enum label below)
@@ -118,11 +116,8 @@ int rw_log_convert_old_labels(struct rw_log *log)
 int rw_log_read_old_sync_point(const struct rw_log *log, int64_t *synced)
 {
     enum { AT_CRC = 28, POINT_BYTES = 32 };
-    struct rw_path path;
     struct rw_buf point = {0};
-    int rc = rw_path_join(&path, log->dir, RW_OLD_SYNC_POINT_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &point);
+    int rc = rw_file_load_in(log->env, log->dir, RW_OLD_SYNC_POINT_NAME, &point);
     if (!rc && point.n == POINT_BYTES &&
         rw_load_be32(point.p + AT_CRC) == rw_crc32c(0, point.p, AT_CRC))
         *synced = rw_max(*synced, (int64_t)rw_load_be64(point.p));

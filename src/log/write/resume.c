@@ -99,11 +99,9 @@ static int name_last_batch(struct rw_log *log, struct rw_resume_point *p)
 /* In place: a rename would have ext4 write the file at once. */
 static int write_file(struct rw_log *log, const struct rw_buf *bytes)
 {
-    struct rw_path path;
     struct rw_file *f;
-    int rc = rw_path_join(&path, log->dir, RW_RESUME_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
+    int rc =
+        rw_file_open_in(log->env, log->dir, RW_RESUME_NAME, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
     if (rc)
         return rc;
     log->write.resume.has_file = true;
