@@ -12,28 +12,16 @@
 
 /* Three significant digits. The value is kept below the next unit also after rounding: 1023.9 KiB
  * is "1.00 MiB". */
-static const char *scaled(char *buf, uint64_t n, unsigned base, const char *const *units,
-                          const char *gap)
-{
-    double v = (double)n;
-    int unit = 0;
-    if (n < base) {
-        snprintf(buf, RW_HUMAN_SIZE, "%" PRIu64 "%s%s", n, gap, units[0]);
-        return buf;
-    }
-    while (v >= base - 0.5 && unit < 6) {
-        v /= base;
-        unit++;
-    }
-    int digits = v >= 99.95 ? 0 : v >= 9.995 ? 1 : 2;
-    snprintf(buf, RW_HUMAN_SIZE, "%.*f%s%s", digits, v, gap, units[unit]);
-    return buf;
-}
-
 const char *rw_human_bytes(char buf[RW_HUMAN_SIZE], uint64_t bytes)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-    return scaled(buf, bytes, 1024, units, " ");
+    double v = (double)bytes;
+    int unit = 0;
+    for (; v >= 1023.5 && unit < 6; unit++)
+        v /= 1024;
+    const int digits = unit == 0 || v >= 99.95 ? 0 : v >= 9.995 ? 1 : 2;
+    snprintf(buf, RW_HUMAN_SIZE, "%.*f %s", digits, v, units[unit]);
+    return buf;
 }
 
 const char *rw_human_grouped(char buf[RW_HUMAN_SIZE], int64_t n)

@@ -20,13 +20,12 @@ static struct rw_str text_in(const struct rw_buf *b)
     return rw_text_of(rw_slice(b->p, b->n));
 }
 
-static void set_cursor(struct rw_collector *c, struct rw_buf *cursor, struct rw_str text)
+static void set_cursor(struct rw_buf *cursor, struct rw_str text)
 {
     if (text.n <= 0)
         return;
     rw_buf_clear(cursor);
     rw_buf_add(cursor, text.p, (size_t)text.n);
-    rw_collect_fail(c, cursor->failed ? RW_E_NOMEM : RW_OK);
 }
 
 /* ---- journalctl ---- */
@@ -152,7 +151,7 @@ static bool review_entry(struct rw_collector *c, struct rw_str line)
     struct rw_collect_review *r = &c->journal.review;
     const struct rw_str cursor = rw_collect_cursor_of(line);
     rw_collect_boots_add(&r->seen, cursor);
-    set_cursor(c, &r->cursor, cursor);
+    set_cursor(&r->cursor, cursor);
     const struct rw_buf *own = &c->journal.machine->cursor;
     return rw_collect_boots_have(
         &r->before, text_in(own->n > 0 ? own : &c->journal.machines.whole.cursor), cursor);
@@ -198,7 +197,7 @@ static void take_entries(struct rw_collector *c, bool are_last)
         const struct rw_str cursor = rw_collect_cursor_of(rw_text_cut(&rest, '\n'));
         rw_collect_boots_add(&j->machine->boots, cursor);
         if (!j->machine->is_in_review)
-            set_cursor(c, &j->machine->cursor, cursor);
+            set_cursor(&j->machine->cursor, cursor);
         j->machine->taken_ms = c->now_ms;
         j->machine->waiting_ms = 0;
         c->store.is_dirty = true;
@@ -214,7 +213,7 @@ static void end_review(struct rw_collector *c)
     struct rw_collect_journal *j = &c->journal;
     if (j->review.cursor.n == 0)
         return;
-    set_cursor(c, &j->machine->cursor, text_in(&j->review.cursor));
+    set_cursor(&j->machine->cursor, text_in(&j->review.cursor));
     j->machine->boots = j->review.seen;
     j->machine->is_in_review = false;
     c->store.is_dirty = true;
