@@ -11,9 +11,3 @@ bool rw_log_wants_flush(const struct rw_log *log);
 bool rw_log_has_room_to_roll(const struct rw_log *log);
 /* rw_log_append_all() that stops behind the first append that rolls. Returns how many it took. */
 size_t rw_log_append_until_roll(struct rw_log *log, struct rw_append *const *appends, size_t n);
-/* rw_log_open() with another bound. A tool that reads a whole log beside its writer takes a high
- * one, because a file that is open outlasts retention and compaction. */
-RW_MUST int rw_log_open_keeping(const struct rw_env *env, const char *dir,
-                                const struct rw_log_config *config,
-                                const struct rw_log_open_args *args, size_t idle_files_max,
-                                struct rw_log **ret_log);

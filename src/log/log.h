@@ -26,6 +26,8 @@ struct rw_log;
 /* Kafka's defaults. */
 void rw_log_config_init(struct rw_log_config *c);
 
+struct rw_dir_syncs;
+
 struct rw_log_open_args {
     bool clean;      /* the directory was shut down cleanly: skip the CRC scan */
     bool read_only;  /* no repair, no writing */
@@ -46,6 +48,10 @@ struct rw_log_open_args {
     int64_t start_offset;    /* from log-start-offset-checkpoint; 0 when unknown */
     struct rw_uuid topic_id; /* zero: keep what partition.metadata says, or have none */
     const char *topic_name;  /* for diagnostics; may be NULL */
+    /* 0: the default. A tool that reads a whole log beside its writer keeps more files open,
+     * because a file that is open outlasts retention and compaction. */
+    size_t idle_files_max;
+    struct rw_dir_syncs *parent_syncs; /* of the directory that contains the log's; may be NULL */
 };
 
 /* Opens or creates. After a crash: scans from the recovery point, truncates at the first bad batch
@@ -180,7 +186,8 @@ uint64_t rw_log_bytes(const struct rw_log *log);
  * zeros. */
 uint64_t rw_log_cut_bytes(const struct rw_log *log);
 size_t rw_log_segments(const struct rw_log *log);
-/* Of a read-only log: segment i's file. It opens on demand, so may be gone (log/segment/file_cache.h). */
+/* Of a read-only log: segment i's file. It opens on demand, so may be gone
+ * (log/segment/file_cache.h). */
 struct rw_file *rw_log_segment_file(const struct rw_log *log, size_t i, int64_t *ret_base);
 int32_t rw_log_latest_epoch(const struct rw_log *log); /* -1 when none */
 /* [W] Its partition has got other replicas since it was opened. */

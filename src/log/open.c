@@ -10,7 +10,6 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/format/checkpoint.h"
-#include "log/recovery/create.h"
 #include "log/descriptors.h"
 #include "log/read/tail.h"
 #include "log/format/partition_meta.h"
@@ -145,8 +144,7 @@ static void note_closed(struct rw_log *log, bool as_closed)
 }
 
 static int open_once(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
-                     const struct rw_log_open_args *args, const struct rw_log_hints *hints,
-                     size_t idle_files_max, struct rw_log **ret_log)
+                     const struct rw_log_open_args *args, struct rw_log **ret_log)
 {
     if (config->segment_bytes < RW_BATCH_HEADER_SIZE || config->segment_bytes > INT32_MAX ||
         config->index_bytes_max < RW_TIME_ENTRY_SIZE || config->index_interval_bytes < 0)
@@ -156,19 +154,18 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
     int rc = log_new(env, dir, config, args, &log);
     if (rc)
         return rc;
-    log->files.idle_max = idle_files_max;
-    rc = rw_file_cache_new(env, dir, idle_files_max, &log->files.cache);
+    log->files.idle_max = args->idle_files_max ? args->idle_files_max : RW_IDLE_FILES_MAX;
+    rc = rw_file_cache_new(env, dir, log->files.idle_max, &log->files.cache);
     if (!rc)
         rc = ensure_dir(log, &opening.is_new);
-    const uint64_t syncs_before = atomic_load(&hints->parent_syncs->started);
+    opening.syncs_before = args->parent_syncs ? atomic_load(&args->parent_syncs->started) : 0;
     if (!rc)
         rc = load_topic_id(log, args->topic_id, opening.is_new);
     if (!rc)
         rc = rw_log_load(log, &opening);
     if (!rc && !log->read_only)
-        rc = rw_log_bytes(log) == 0
-                 ? rw_log_finish_creation(log, opening.is_new, hints, syncs_before)
-                 : rw_log_sync_manifest(log);
+        rc = rw_log_bytes(log) == 0 ? rw_log_finish_creation(log, &opening)
+                                    : rw_log_sync_manifest(log);
     if (rc) {
         log_free(log);
         return rc;
@@ -186,36 +183,14 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
 
 /* Beside a writer a segment may be gone between the look at the directory and its opening. A writer
  * begins anew each time it has dropped outdated entries, because they were evidence. */
-static int open_anew(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
-                     const struct rw_log_open_args *args, const struct rw_log_hints *hints,
-                     size_t idle_files_max, struct rw_log **ret_log)
-{
-    int rc, tries = 0;
-    do
-        rc = open_once(env, dir, config, args, hints, idle_files_max, ret_log);
-    while (args->read_only ? rc == RW_E_NOT_FOUND && tries++ < OPEN_TRIES : rc == RW_E_AGAIN);
-    return rc;
-}
-
 int rw_log_open(const struct rw_env *env, const char *dir, const struct rw_log_config *config,
                 const struct rw_log_open_args *args, struct rw_log **ret_log)
 {
-    return rw_log_open_keeping(env, dir, config, args, RW_IDLE_FILES_MAX, ret_log);
-}
-
-int rw_log_open_hinted(const struct rw_env *env, const char *dir,
-                       const struct rw_log_config *config, const struct rw_log_open_args *args,
-                       const struct rw_log_hints *hints, struct rw_log **ret_log)
-{
-    return open_anew(env, dir, config, args, hints, RW_IDLE_FILES_MAX, ret_log);
-}
-
-int rw_log_open_keeping(const struct rw_env *env, const char *dir,
-                        const struct rw_log_config *config, const struct rw_log_open_args *args,
-                        size_t idle_files_max, struct rw_log **ret_log)
-{
-    const struct rw_log_hints none = {.parent_syncs = &(struct rw_dir_syncs){0}};
-    return open_anew(env, dir, config, args, &none, idle_files_max, ret_log);
+    int rc, tries = 0;
+    do
+        rc = open_once(env, dir, config, args, ret_log);
+    while (args->read_only ? rc == RW_E_NOT_FOUND && tries++ < OPEN_TRIES : rc == RW_E_AGAIN);
+    return rc;
 }
 
 /* Everything that makes the next open skip the scan. */

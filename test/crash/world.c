@@ -78,9 +78,11 @@ static int checkpoint(struct world *w)
                                      least = {"t", 0, start};
     if (durable > w->m.promised)
         w->m.promised = durable; /* whoever says so is held to it */
-    int rc = rw_log_dir_write_checkpoint(w->dir, RW_CHECKPOINT_RECOVERY_POINT, &point, 1);
+    int rc = rw_log_dir_write_collected(w->dir, RW_CHECKPOINT_RECOVERY_POINT, &point, 1,
+                                        rw_log_dir_generation(w->dir));
     if (!rc)
-        rc = rw_log_dir_write_checkpoint(w->dir, RW_CHECKPOINT_LOG_START, &least, 1);
+        rc = rw_log_dir_write_collected(w->dir, RW_CHECKPOINT_LOG_START, &least, 1,
+                                        rw_log_dir_generation(w->dir));
     if (!rc && start > w->m.start_least)
         w->m.start_least = start;
     return rc;

@@ -2,7 +2,6 @@
 #include "broker/partition/partitions_private.h"
 
 #include "broker/partition/cold.h"
-#include "log/recovery/create.h"
 #include "log/state/cut_file.h"
 #include "log/state/damage.h"
 #include "log/datadir/judge.h"
@@ -170,6 +169,7 @@ static void try_open(struct rw_partition *p)
         .start_offset = p->found.is_new ? 0 : p->found.start,
         .is_replica = p->found.has_replicas,
         .resumes = true,
+        .parent_syncs = rw_log_dir_syncs(store->dir),
         .was_short = p->work.has_former, /* a crash may have come before the new log's manifest */
         .is_untiered = p->cold.work.is_untiered,
         .topic_id = p->topic_id,
@@ -178,11 +178,9 @@ static void try_open(struct rw_partition *p)
     if (p->journal.needs_restore)
         args.journal_from =
             rw_journal_recovery_start(store->journal_recovery, p->topic_id, p->index);
-    const struct rw_log_hints hints = {rw_log_dir_syncs(store->dir)};
     p->work.code = rw_partition_cold_read(p, &args.start_offset);
     if (p->work.code == RW_OK)
-        p->work.code =
-            rw_log_open_hinted(p->shard->env, p->dir, &p->work.config, &args, &hints, &p->work.log);
+        p->work.code = rw_log_open(p->shard->env, p->dir, &p->work.config, &args, &p->work.log);
     if (p->work.code == RW_E_INVAL &&
         rw_partition_meta_load(p->shard->env, p->dir, &p->work.other_id) == RW_E_IO)
         p->work.code = RW_E_IO;

@@ -138,15 +138,16 @@ int rw_backup_plan_make(struct rw_log_home *home, const char *dir, struct rw_bac
     rw_log_config_init(&config);
     *p = (struct rw_backup_plan){.topic_id = topic_id_in(dir)};
     int rc = rw_log_beside_read(home, dir, &p->beside);
-    struct rw_log_open_args args = {
-        .read_only = true, .clean = true, .recovery_point = p->beside.recovery};
+    struct rw_log_open_args args = {.read_only = true,
+                                    .idle_files_max = (size_t)rw_os_files_max() / 4,
+                                    .clean = true,
+                                    .recovery_point = p->beside.recovery};
     int64_t intact = 0;
     for (int i = 0; i < DAMAGE_MAX && !rc && intact >= 0; i++) {
         (void)rw_log_close(log, false); /* read-only: nothing to lose */
         log = NULL;
         intact = -1;
-        rc = rw_log_open_keeping(rw_os_env(), p->beside.real.s, &config, &args,
-                                 (size_t)rw_os_files_max() / 4, &log);
+        rc = rw_log_open(rw_os_env(), p->beside.real.s, &config, &args, &log);
         if (!rc)
             rc = measure(p, log, &intact);
         /* Damage, and not in what is being written: what lies behind it counts. */

@@ -145,13 +145,14 @@ static int verify_log(struct rw_cli *cli, const char *dir, const char *only,
     struct rw_log *log;
     struct rw_log_beside beside = {0};
     /* As if all of it had been synced: what is damaged in the middle is not where the log ends. */
-    const struct rw_log_open_args args = {
-        .read_only = true, .clean = true, .recovery_point = INT64_MAX};
+    const struct rw_log_open_args args = {.read_only = true,
+                                          .idle_files_max = (size_t)rw_os_files_max() / 4,
+                                          .clean = true,
+                                          .recovery_point = INT64_MAX};
     rw_log_config_init(&config);
     int rc = home ? rw_log_beside_read(home, dir, &beside) : RW_OK;
     if (!rc)
-        rc = rw_log_open_keeping(rw_os_env(), dir, &config, &args, (size_t)rw_os_files_max() / 4,
-                                 &log);
+        rc = rw_log_open(rw_os_env(), dir, &config, &args, &log);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
     struct report report = {.cli = cli, .only = only};

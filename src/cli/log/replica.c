@@ -106,11 +106,12 @@ int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_home *home
     rw_log_config_init(&config);
     int rc = rw_log_beside_read(home, dir, &beside);
     if (!rc)
-        rc = rw_log_open_keeping(rw_os_env(), dir, &config,
-                                 &(struct rw_log_open_args){.read_only = true,
-                                                            .recovery_point = beside.recovery,
-                                                            .start_offset = beside.start},
-                                 (size_t)rw_os_files_max() / 4, &r->log);
+        rc = rw_log_open(rw_os_env(), dir, &config,
+                         &(struct rw_log_open_args){.read_only = true,
+                                                    .idle_files_max = (size_t)rw_os_files_max() / 4,
+                                                    .recovery_point = beside.recovery,
+                                                    .start_offset = beside.start},
+                         &r->log);
     if (rc)
         return rw_client_fail(err, rc, "cannot open it: %s", rw_code_text(rc));
     r->at = r->start = rw_log_start(r->log);

@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/format/checkpoint.h"
-#include "log/recovery/create.h"
+#include "log/recovery/recovery.h"
 #include "log/datadir/inventory.h"
 #include "log/format/path.h"
 
@@ -145,15 +145,6 @@ static int write_entries(struct rw_log_dir *d, enum rw_checkpoint which,
     if (!rc)
         return replace_lines(d, which, &lines);
     rw_offset_table_deinit(&lines);
-    return rc;
-}
-
-int rw_log_dir_write_checkpoint(struct rw_log_dir *d, enum rw_checkpoint which,
-                                const struct rw_checkpoint_entry *entries, size_t n)
-{
-    lock(d);
-    int rc = write_entries(d, which, entries, n);
-    unlock(d);
     return rc;
 }
 

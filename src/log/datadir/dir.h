@@ -20,7 +20,6 @@
 #include "log/log.h"
 #include "log/format/partition_meta.h"
 #include "log/format/path.h"
-#include "log/recovery/create.h"
 
 #define RW_CLEAN_NAME          ".kafka_cleanshutdown"
 #define RW_RECOVERY_NAME       "recovery-point-offset-checkpoint"
@@ -77,13 +76,11 @@ RW_MUST int rw_log_dir_set_checkpoint(struct rw_log_dir *d, enum rw_checkpoint w
 RW_MUST int rw_log_dir_forget_topic(struct rw_log_dir *d, const char *topic, int32_t partition);
 /* Moves with every call of these two. */
 uint64_t rw_log_dir_generation(const struct rw_log_dir *d);
-/* As rw_log_dir_write_checkpoint(), when the generation is still the one at which the entries were
+/* Replaces a checkpoint, when the generation is still the one at which the entries were
  * collected; RW_E_AGAIN and nothing written otherwise. */
 RW_MUST int rw_log_dir_write_collected(struct rw_log_dir *d, enum rw_checkpoint which,
                                        const struct rw_checkpoint_entry *entries, size_t n,
                                        uint64_t generation);
-RW_MUST int rw_log_dir_write_checkpoint(struct rw_log_dir *d, enum rw_checkpoint which,
-                                        const struct rw_checkpoint_entry *entries, size_t n);
 /* Calls each() for every partition directory, after removing leftovers of unfinished deletions. */
 RW_MUST int rw_log_dir_partitions(struct rw_log_dir *d,
                                   int (*each)(void *arg, const char *topic, int32_t partition,

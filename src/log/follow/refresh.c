@@ -309,10 +309,10 @@ static int follow_contiguous(struct rw_log *log, int64_t synced)
 
 static int reopen_segments(struct rw_log *log, int64_t synced)
 {
-    const struct rw_log_open_args args = {.read_only = true, .clean = true, .synced = synced};
+    const struct rw_log_open_args args = {
+        .read_only = true, .clean = true, .synced = synced, .idle_files_max = log->files.idle_max};
     struct rw_log *fresh;
-    int rc =
-        rw_log_open_keeping(log->env, log->dir, &log->config, &args, log->files.idle_max, &fresh);
+    int rc = rw_log_open(log->env, log->dir, &log->config, &args, &fresh);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     rw_log_lock(log);

@@ -1,7 +1,7 @@
 /* The syncs of a new log: how many there are, and that they suffice. */
 #include "log_test.h"
 
-#include "log/recovery/create.h"
+#include "log/recovery/recovery.h"
 #include "log/state/damage.h"
 #include "log/recovery/recovery.h"
 #include "sim/disk.h"
@@ -12,7 +12,6 @@ static const struct rw_log_open_args replica = {
 struct fixture {
     struct log_test t;
     struct rw_dir_syncs syncs;
-    struct rw_log_hints hints;
     enum rw_sim_op interrupted; /* before the first such operation, another log is created */
     int other_code;             /* RW_E_IO: that log's sync of the parent fails */
 };
@@ -26,7 +25,9 @@ static void init(struct fixture *f, uint64_t seed)
 
 static int create(struct fixture *f, const char *dir, struct rw_log **ret_log)
 {
-    return rw_log_open_hinted(&f->t.env, dir, &f->t.config, &replica, &f->hints, ret_log);
+    struct rw_log_open_args args = replica;
+    args.parent_syncs = &f->syncs;
+    return rw_log_open(&f->t.env, dir, &f->t.config, &args, ret_log);
 }
 
 static int append_durably(struct log_test *t, int32_t epoch)

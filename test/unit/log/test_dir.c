@@ -151,7 +151,9 @@ static void checkpoints_come_back(void **state)
     assert_int_equal(rw_log_dir_open(&t.env, t.root, &id, &d, NULL), RW_OK);
     const struct rw_checkpoint_entry entries[] = {{"logs", 0, 42}, {"a-b", 11, INT64_MAX}};
     for (int i = 0; i <= RW_CHECKPOINT_HIGH_WATERMARK; i++)
-        assert_int_equal(rw_log_dir_write_checkpoint(d, (enum rw_checkpoint)i, entries, 2), RW_OK);
+        assert_int_equal(rw_log_dir_write_collected(d, (enum rw_checkpoint)i, entries, 2,
+                                                    rw_log_dir_generation(d)),
+                         RW_OK);
     rw_log_dir_close(d, false);
     assert_int_equal(rw_log_dir_open(&t.env, t.root, &id, &d, NULL), RW_OK);
     assert_int_equal(rw_log_dir_checkpoint(d, RW_CHECKPOINT_RECOVERY_POINT, "logs", 0), 42);
@@ -185,7 +187,8 @@ static void one_line_of_a_checkpoint(void **state)
     log_test_init(&t);
     assert_int_equal(rw_log_dir_open(&t.env, t.root, &id, &d, NULL), RW_OK);
     const struct rw_checkpoint_entry entries[] = {{"t", 0, 42}, {"t", 1, 43}, {"u", 0, 44}};
-    assert_int_equal(rw_log_dir_write_checkpoint(d, which, entries, 3), RW_OK);
+    assert_int_equal(rw_log_dir_write_collected(d, which, entries, 3, rw_log_dir_generation(d)),
+                     RW_OK);
     uint64_t before = rw_log_dir_generation(d);
     assert_int_equal(rw_log_dir_set_checkpoint(d, which, "t", 1, -1), RW_OK);
     assert_int_equal(rw_log_dir_set_checkpoint(d, which, "u", 0, 7), RW_OK);

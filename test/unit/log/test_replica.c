@@ -576,7 +576,9 @@ static void a_clean_stop_vouches_for_nothing_without_recovery_points(void **stat
     struct log_test t;
     log_test_init_sim(&t, 1, false);
     assert_int_equal(rw_log_dir_open(&t.env, "/data", &id, &d, NULL), RW_OK);
-    assert_int_equal(rw_log_dir_write_checkpoint(d, RW_CHECKPOINT_RECOVERY_POINT, NULL, 0), RW_OK);
+    assert_int_equal(rw_log_dir_write_collected(d, RW_CHECKPOINT_RECOVERY_POINT, NULL, 0,
+                                                rw_log_dir_generation(d)),
+                     RW_OK);
     rw_log_dir_set_broker_epoch(d, 7);
     for (int is_lost = 0; is_lost < 2; is_lost++) {
         rw_log_dir_close(d, true);
@@ -717,7 +719,8 @@ static void a_damaged_checkpoint_gives_no_wrong_number(void **state)
         log_test_init_sim(&t, 1, false);
         assert_int_equal(rw_log_dir_open(&t.env, "/data", &id, &d, NULL), RW_OK);
         for (enum rw_checkpoint which = 0; which <= RW_CHECKPOINT_HIGH_WATERMARK; which++) {
-            assert_int_equal(rw_log_dir_write_checkpoint(d, which, &entry, 1), RW_OK);
+            assert_int_equal(
+                rw_log_dir_write_collected(d, which, &entry, 1, rw_log_dir_generation(d)), RW_OK);
             (void)snprintf(path, sizeof(path), "/data/%s", rw_checkpoint_name(which));
             assert_int_equal(rw_sim_disk_rot(t.disk, path, bit / 8, (uint8_t)(1 << bit % 8)),
                              RW_OK);
@@ -744,7 +747,8 @@ static void nor_one_whose_checksum_line_is_damaged_too(void **state)
     for (uint64_t at = 0; at < strlen("#checksum"); at++) {
         log_test_init_sim(&t, 1, false);
         assert_int_equal(rw_log_dir_open(&t.env, "/data", &id, &d, NULL), RW_OK);
-        assert_int_equal(rw_log_dir_write_checkpoint(d, RW_CHECKPOINT_HIGH_WATERMARK, &entry, 1),
+        assert_int_equal(rw_log_dir_write_collected(d, RW_CHECKPOINT_HIGH_WATERMARK, &entry, 1,
+                                                    rw_log_dir_generation(d)),
                          RW_OK);
         rw_log_dir_close(d, false);
         assert_int_equal(rw_sim_disk_rot(t.disk, path, line_at - 2, 1), RW_OK);
