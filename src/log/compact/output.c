@@ -161,12 +161,9 @@ void rw_pass_discard_output(struct rw_compaction *c)
 {
     struct rw_log *log = c->log;
     struct rw_segment *s = c->group.output;
-    struct rw_path path;
     if (!s)
         return;
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_LOG, RW_SUFFIX_CLEANED);
-    if (!rc)
-        rc = rw_file_remove(log->env, path.s);
+    int rc = rw_segment_remove_file(log->env, log->dir, s->base, RW_SUFFIX_LOG RW_SUFFIX_CLEANED);
     /* After a commit the log is offline, and the next open needs the batch index. */
     if (!rc && !rw_log_state(log))
         rc = rw_segment_remove_file(log->env, log->dir, s->base,

@@ -31,18 +31,12 @@ const char *rw_item_name(enum rw_item item)
 
 /* ---- each kind of file: RW_E_NOT_FOUND if it is absent, RW_E_CORRUPT if it is damaged ---- */
 
-static int load_text(const struct rw_env *env, const char *dir, enum rw_item item,
-                     struct rw_buf *text)
-{
-    return rw_file_load_in(env, dir, rw_item_name(item), text);
-}
-
 static int load_offsets(const struct rw_inventory *inv, enum rw_item item,
                         struct rw_offset_table *lines)
 {
     struct rw_buf text = {0};
     rw_offset_table_deinit(lines);
-    int rc = load_text(inv->env, inv->dir, item, &text);
+    int rc = rw_file_load_in(inv->env, inv->dir, rw_item_name(item), &text);
     if (!rc && text.n == 0 && item != RW_ITEM_SPARE_STARTS)
         rc = RW_E_NOT_FOUND; /* Kafka makes its checkpoints empty, and writes them later */
     if (!rc)
@@ -66,7 +60,7 @@ static int load_clean_mark(struct rw_inventory *inv)
 {
     static const char key[] = "\"brokerEpoch\":";
     struct rw_buf text = {0};
-    const int rc = load_text(inv->env, inv->dir, RW_ITEM_CLEAN_MARK, &text);
+    const int rc = rw_file_load_in(inv->env, inv->dir, rw_item_name(RW_ITEM_CLEAN_MARK), &text);
     const char *at = rc ? NULL : strstr(rw_buf_cstr(&text), key);
     inv->broker_epoch = at ? strtoll(at + sizeof(key) - 1, NULL, 10) : -1;
     rw_buf_deinit(&text);
@@ -83,7 +77,7 @@ static int load_identity(struct rw_inventory *inv)
     if (rc != RW_E_UNSUPPORTED)
         return rc;
     /* Another version only forbids writing, but every version names itself. */
-    rc = load_text(inv->env, inv->dir, RW_ITEM_IDENTITY, &text);
+    rc = rw_file_load_in(inv->env, inv->dir, rw_item_name(RW_ITEM_IDENTITY), &text);
     if (!rc && !strstr(rw_buf_cstr(&text), "version="))
         rc = RW_E_CORRUPT;
     rw_buf_deinit(&text);
@@ -110,7 +104,7 @@ int rw_inventory_each_summary(const struct rw_env *env, const char *data_dir,
                               struct rw_summary_reader *reader)
 {
     struct rw_buf text = {0};
-    int rc = load_text(env, data_dir, RW_ITEM_SUMMARIES, &text);
+    int rc = rw_file_load_in(env, data_dir, rw_item_name(RW_ITEM_SUMMARIES), &text);
     if (!rc)
         rc = rw_checkpoint_parse((const char *)text.p, text.n, parse_summary, reader);
     rw_buf_deinit(&text);

@@ -19,11 +19,6 @@ static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
     return RW_OK;
 }
 
-static int unlink_name(struct rw_log *log, const char *name)
-{
-    return rw_file_unlink_in(log->env, log->dir, name);
-}
-
 static int see_name(void *arg, const char *name)
 {
     struct rw_log_listing *l = arg;
@@ -45,7 +40,7 @@ static int see_name(void *arg, const char *name)
     if (strcmp(name, RW_RESUME_NAME) == 0)
         rw_resume_note_file(l->log);
     if (rw_name_ends(name, RW_SUFFIX_TMP))
-        return unlink_name(l->log, name);
+        return rw_file_unlink_in(l->log->env, l->log->dir, name);
     if (!ours)
         return RW_OK;
     if (strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_CUT) == 0)
@@ -56,14 +51,15 @@ static int see_name(void *arg, const char *name)
         return RW_OK;
     }
     if (rw_name_ends(suffix, RW_SUFFIX_DELETED))
-        return unlink_name(l->log, name);
+        return rw_file_unlink_in(l->log->env, l->log->dir, name);
     if (rw_name_ends(suffix, RW_SUFFIX_CLEANED)) {
         if (base < l->min_cleaned)
             l->min_cleaned = base;
-        return unlink_name(l->log, name);
+        return rw_file_unlink_in(l->log->env, l->log->dir, name);
     }
     if (rw_name_ends(suffix, RW_SUFFIX_SWAP))
-        return unlink_name(l->log, name); /* indexes of swapped segments are rebuilt */
+        return rw_file_unlink_in(l->log->env, l->log->dir,
+                                 name); /* indexes of swapped segments are rebuilt */
     return RW_OK;
 }
 
@@ -110,7 +106,10 @@ static int finish_splice(void *arg, const char *name)
 
 static int remove_index_swap(void *arg, const char *name)
 {
-    return rw_name_ends(name, RW_SUFFIX_BATCHINDEX RW_SUFFIX_SWAP) ? unlink_name(arg, name) : RW_OK;
+    const struct rw_log *log = arg;
+    return rw_name_ends(name, RW_SUFFIX_BATCHINDEX RW_SUFFIX_SWAP)
+               ? rw_file_unlink_in(log->env, log->dir, name)
+               : RW_OK;
 }
 
 static int read_names(struct rw_log_listing *l)

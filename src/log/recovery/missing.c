@@ -63,11 +63,9 @@ int64_t rw_log_mark_of_lost_segment(struct rw_log *log)
 
 static int create_empty_file(struct rw_log *log, int64_t base)
 {
-    struct rw_path path;
     struct rw_file *f = NULL;
-    int rc = rw_path_of(&path, log->dir, base, RW_SUFFIX_LOG, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
+    int rc = rw_segment_open_file(log->env, log->dir, base, RW_SUFFIX_LOG,
+                                  RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
     rw_file_close(f);
     return rc;
 }

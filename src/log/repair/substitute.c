@@ -71,12 +71,10 @@ int rw_substitute_lost(struct rw_log *log, const struct rw_segment *s, struct rw
 
 int rw_save_removed(struct rw_log *log, const struct rw_segment *s, uint64_t from, uint64_t to)
 {
-    struct rw_path path;
     struct rw_file *f = NULL;
     uint64_t size = 0;
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_LOG, RW_SUFFIX_REMOVED);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
+    int rc = rw_segment_open_file(log->env, log->dir, s->base, RW_SUFFIX_LOG RW_SUFFIX_REMOVED,
+                                  RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
     if (rc)
         return rc;
     rc = f->ops->size(f, &size);

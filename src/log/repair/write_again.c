@@ -25,12 +25,9 @@ static int copy_in_place(struct rw_file *f, uint64_t from, uint64_t below)
 static int write_segment(const struct rw_log *log, const struct rw_segment *s)
 {
     const uint64_t from = s->synced < s->size ? s->synced : s->size - (s->size > 0);
-    struct rw_path path;
     struct rw_file *f = NULL;
     uint64_t size = 0;
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_LOG, NULL);
-    if (rc == RW_OK)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE, &f);
+    int rc = rw_segment_open_file(log->env, log->dir, s->base, RW_SUFFIX_LOG, RW_OPEN_WRITE, &f);
     if (rc == RW_OK)
         rc = f->ops->size(f, &size);
     if (rc == RW_OK)
@@ -43,11 +40,9 @@ static int write_segment(const struct rw_log *log, const struct rw_segment *s)
 
 static int write_entries(const struct rw_log *log, const struct rw_segment *s)
 {
-    struct rw_path path;
     struct rw_file *f = NULL;
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_BATCHINDEX, NULL);
-    if (rc == RW_OK)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE, &f);
+    int rc =
+        rw_segment_open_file(log->env, log->dir, s->base, RW_SUFFIX_BATCHINDEX, RW_OPEN_WRITE, &f);
     if (rc == RW_OK && (rc = copy_in_place(f, 0, UINT64_MAX)) == RW_OK)
         rc = f->ops->sync_data(f);
     rw_file_close(f);

@@ -81,15 +81,9 @@ static int put_back(struct rw_log *log, uint8_t *p, size_t n)
     return rc ? rc : rw_log_flush(log, NULL);
 }
 
-static int forget(struct rw_log *log, const char *path)
-{
-    int rc = rw_file_remove(log->env, path);
-    return rc ? rc : log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
-}
-
 /* Everything from the moment the kept records are safe. A failure takes the log offline: whatever
  * were appended now would come in their place. */
-static int replace(struct rw_log *log, const char *path, struct rw_builder *kept)
+static int replace(struct rw_log *log, struct rw_builder *kept)
 {
     int64_t start = atomic_load(&log->state.start);
     int rc = rw_log_truncate(log, kept->base_offset);
@@ -98,7 +92,7 @@ static int replace(struct rw_log *log, const char *path, struct rw_builder *kept
     /* It may lie inside of the batch. */
     if (!rc) {
         rw_log_restore_start(log, start);
-        rc = forget(log, path);
+        rc = rw_file_remove_in(log->env, log->dir, KEPT_NAME);
     }
     return rc ? rw_log_fail(log, rc, "truncating inside of a batch", kept->base_offset) : RW_OK;
 }
@@ -107,7 +101,6 @@ int rw_log_truncate_records(struct rw_log *log, int64_t offset)
 {
     struct rw_builder b;
     struct rw_slice kept;
-    struct rw_path path;
     if (atomic_load(&log->files.failure))
         return RW_E_OFFLINE;
     if (log->read_only)
@@ -119,11 +112,9 @@ int rw_log_truncate_records(struct rw_log *log, int64_t offset)
     } else if (!rc) {
         rc = rw_builder_finish(&b, &kept);
         if (!rc)
-            rc = rw_path_join(&path, log->dir, KEPT_NAME, NULL);
+            rc = rw_file_replace_in(log->env, log->dir, KEPT_NAME, kept.p, kept.n, true);
         if (!rc)
-            rc = rw_file_replace(log->env, path.s, kept.p, kept.n, true);
-        if (!rc)
-            rc = replace(log, path.s, &b);
+            rc = replace(log, &b);
     }
     rw_builder_deinit(&b);
     return rc;
@@ -131,14 +122,11 @@ int rw_log_truncate_records(struct rw_log *log, int64_t offset)
 
 int rw_log_finish_truncate_batch(struct rw_log *log)
 {
-    struct rw_path path;
     struct rw_file *f;
     struct rw_batch batch;
     uint64_t size = 0;
     size_t got = 0;
-    int rc = rw_path_join(&path, log->dir, KEPT_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_READ, &f);
+    int rc = rw_file_open_in(log->env, log->dir, KEPT_NAME, RW_OPEN_READ, &f);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     rc = f->ops->size(f, &size);
@@ -154,5 +142,5 @@ int rw_log_finish_truncate_batch(struct rw_log *log)
     if (whole && batch.base_offset == atomic_load(&log->state.end))
         rc = put_back(log, p, got);
     rw_free(p);
-    return rc ? rc : forget(log, path.s);
+    return rc ? rc : rw_file_remove_in(log->env, log->dir, KEPT_NAME);
 }

@@ -14,11 +14,8 @@ bool rw_log_is_indexed(const struct rw_segment *s)
  * without its name it is built anew then. This process goes on with what it has. */
 int rw_log_disown_indexes(struct rw_log *log, const struct rw_segment *s)
 {
-    struct rw_path path;
     rw_cached_file_disown(s->times.file);
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_TIMEINDEX, NULL);
-    if (!rc)
-        rc = rw_file_remove(log->env, path.s);
+    int rc = rw_segment_remove_file(log->env, log->dir, s->base, RW_SUFFIX_TIMEINDEX);
     if (rc == RW_E_INVAL) /* a directory has the name: nobody takes that for an index */
         rc = RW_OK;
     rw_diag(log->env->diag, RW_WARN, "log", "an index could not be written to its end",

@@ -550,6 +550,22 @@ static const char *const segment_suffixes[] = {RW_SUFFIX_LOG,      RW_SUFFIX_BAT
                                                RW_SUFFIX_TXNINDEX, RW_SUFFIX_TXNCRC,
                                                RW_SUFFIX_INDEX,    RW_SUFFIX_TIMEINDEX};
 
+int rw_segment_open_file(const struct rw_env *env, const char *dir, int64_t base,
+                         const char *suffix, unsigned flags, struct rw_file **ret_file)
+{
+    struct rw_path path;
+    const int rc = rw_path_of(&path, dir, base, suffix, NULL);
+    return rc ? rc : rw_vfs_open(env->vfs, path.s, flags, ret_file);
+}
+
+int rw_segment_load_file(const struct rw_env *env, const char *dir, int64_t base,
+                         const char *suffix, struct rw_buf *out)
+{
+    struct rw_path path;
+    const int rc = rw_path_of(&path, dir, base, suffix, NULL);
+    return rc ? rc : rw_file_load(env, path.s, out);
+}
+
 int rw_segment_remove_file(const struct rw_env *env, const char *dir, int64_t base,
                            const char *suffix)
 {

@@ -145,6 +145,11 @@ void rw_segment_note_end(struct rw_segment *s);
  * and retention and look-ups by time decide by it. */
 RW_MUST int rw_segment_sync_indexes(struct rw_segment *s);
 
+/* One file of a segment, past the file cache. */
+RW_MUST int rw_segment_open_file(const struct rw_env *env, const char *dir, int64_t base,
+                                 const char *suffix, unsigned flags, struct rw_file **ret_file);
+RW_MUST int rw_segment_load_file(const struct rw_env *env, const char *dir, int64_t base,
+                                 const char *suffix, struct rw_buf *out);
 /* One that is not there is fine. */
 RW_MUST int rw_segment_remove_file(const struct rw_env *env, const char *dir, int64_t base,
                                    const char *suffix);

@@ -12,14 +12,6 @@
 #include "log/format/checkpoint.h"
 #include "log/segment/files.h"
 
-static int load_file(const struct rw_segment *s, const char *dir, const char *suffix,
-                     struct rw_buf *out)
-{
-    struct rw_path path;
-    int rc = rw_path_of(&path, dir, s->base, suffix, NULL);
-    return rc ? rc : rw_file_load(s->env, path.s, out);
-}
-
 static uint32_t checksum(const struct rw_buf *index)
 {
     return index->n ? rw_crc32c(0, index->p, index->n) : 0;
@@ -30,7 +22,7 @@ static int verify_checksum(struct rw_segment *s, const char *dir, const struct r
                            int loaded)
 {
     struct rw_buf stored = {0};
-    int rc = load_file(s, dir, RW_SUFFIX_TXNCRC, &stored);
+    int rc = rw_segment_load_file(s->env, dir, s->base, RW_SUFFIX_TXNCRC, &stored);
     if (!rc && (stored.n != sizeof(uint32_t) || rw_load_be32(stored.p) != checksum(index)))
         rc = RW_E_CORRUPT;
     rw_buf_deinit(&stored);
@@ -42,7 +34,7 @@ static int verify_checksum(struct rw_segment *s, const char *dir, const struct r
 int rw_segment_load_aborted(struct rw_segment *s, const char *dir, bool read_only)
 {
     struct rw_buf bytes = {0};
-    int rc = load_file(s, dir, RW_SUFFIX_TXNINDEX, &bytes);
+    int rc = rw_segment_load_file(s->env, dir, s->base, RW_SUFFIX_TXNINDEX, &bytes);
     /* A reader may see the two files in the middle of an update, and could not rebuild them. */
     if (!read_only && (rc == RW_OK || rc == RW_E_NOT_FOUND))
         rc = verify_checksum(s, dir, &bytes, rc);
@@ -106,11 +98,8 @@ void rw_log_write_aborted_of(struct rw_log *log, struct rw_segment *s)
 
 static int sync_file(struct rw_log *log, int64_t base, const char *suffix)
 {
-    struct rw_path path;
     struct rw_file *f = NULL;
-    int rc = rw_path_of(&path, log->dir, base, suffix, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE, &f);
+    int rc = rw_segment_open_file(log->env, log->dir, base, suffix, RW_OPEN_WRITE, &f);
     if (!rc)
         rc = f->ops->sync_data(f);
     rw_file_close(f);

@@ -34,15 +34,13 @@ static int drop_snapshot(void *arg, const char *name)
     struct search *q = arg;
     int64_t offset;
     const char *suffix;
-    struct rw_path path;
     if (!rw_name_parse(name, &offset, &suffix) || strcmp(suffix, RW_SUFFIX_SNAPSHOT) != 0 ||
         (offset >= q->keep_from && offset < q->keep_to))
         return RW_OK;
-    int rc = rw_path_join(&path, q->log->dir, name, NULL);
     if (q->log->write.snapshot_at == offset)
         q->log->write.snapshot_at = -1;
     q->dropped_above |= offset >= q->keep_to;
-    return rc ? rc : rw_file_remove(q->log->env, path.s);
+    return rw_file_unlink_in(q->log->env, q->log->dir, name);
 }
 
 int rw_log_drop_snapshots(struct rw_log *log, int64_t keep_from, int64_t keep_to)

@@ -9,11 +9,8 @@
 int rw_log_read_snapshot(const struct rw_log *log, int64_t offset, struct rw_producers *ps)
 {
     struct rw_buf bytes = {0};
-    struct rw_path path;
     rw_producers_clear(ps);
-    int rc = rw_path_of(&path, log->dir, offset, RW_SUFFIX_SNAPSHOT, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &bytes);
+    int rc = rw_segment_load_file(log->env, log->dir, offset, RW_SUFFIX_SNAPSHOT, &bytes);
     if (!rc)
         rc = rw_producers_snapshot_decode(ps, rw_slice(bytes.p, bytes.n));
     rw_buf_deinit(&bytes);

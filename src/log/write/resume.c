@@ -127,13 +127,11 @@ int rw_resume_store(struct rw_log *log)
 static bool is_true(const struct rw_log *log, const struct rw_resume_point *p)
 {
     uint8_t header[RW_BATCH_HEADER_SIZE];
-    struct rw_path path;
     struct rw_file *f;
     struct rw_batch b;
     uint64_t size = 0;
     size_t got = 0;
-    if (rw_path_of(&path, log->dir, p->base, RW_SUFFIX_LOG, NULL) ||
-        rw_vfs_open(log->env->vfs, path.s, RW_OPEN_READ, &f))
+    if (rw_segment_open_file(log->env, log->dir, p->base, RW_SUFFIX_LOG, RW_OPEN_READ, &f))
         return false;
     const bool has_batch = f->ops->size(f, &size) == RW_OK && size >= p->position &&
                            rw_file_read_at(f, p->last_at, header, sizeof(header), &got) == RW_OK &&
@@ -151,15 +149,13 @@ void rw_resume_note_file(struct rw_log *log)
 int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *ret_point)
 {
     struct rw_resume_point *p = ret_point;
-    struct rw_path path;
     *p = (struct rw_resume_point){0};
     forget_noted(log);
     log->write.resume.noted = *p;
     if (!log->write.resume.has_file)
         return RW_OK;
-    if (rw_path_join(&path, log->dir, RW_RESUME_NAME, NULL) == RW_OK &&
-        rw_file_load(log->env, path.s, &p->file) == RW_OK && rw_resume_decode(p) &&
-        p->offset <= limit && is_true(log, p)) {
+    if (rw_file_load_in(log->env, log->dir, RW_RESUME_NAME, &p->file) == RW_OK &&
+        rw_resume_decode(p) && p->offset <= limit && is_true(log, p)) {
         log->write.resume.noted.base = p->base;
         log->write.resume.noted.position = p->position;
         return RW_OK;
@@ -176,9 +172,7 @@ int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *re
 static uint32_t load_index(const struct rw_log *log, const struct rw_segment *s, const char *suffix,
                            size_t entry_size, struct rw_buf *entries)
 {
-    struct rw_path path;
-    if (rw_path_of(&path, log->dir, s->base, suffix, NULL) ||
-        rw_file_load(log->env, path.s, entries))
+    if (rw_segment_load_file(log->env, log->dir, s->base, suffix, entries))
         return 0;
     return (uint32_t)(entries->n / entry_size);
 }
