@@ -1,7 +1,6 @@
 /* See verifier.h. */
 #include "backup/verifier.h"
 
-#include "base/hash.h"
 #include "base/mem.h"
 #include "base/out_of_memory.h"
 

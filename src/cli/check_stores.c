@@ -8,7 +8,6 @@
 #include "broker/authentication/trial.h"
 #include "metalog/stored_topics.h"
 #include "log/format/checkpoint.h"
-#include "log/format/path.h"
 #include "os/dial.h"
 
 int rw_check_stores(struct rw_cli *cli, const struct rw_env *env, const struct rw_config *config,

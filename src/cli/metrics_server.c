@@ -10,7 +10,6 @@
 #include "client/cluster.h"
 #include "line/text.h"
 #include "logger/process.h"
-#include "os/os.h"
 
 enum { CLIENT_MS = 2000, REQUEST_BYTES = 8192, BACKLOG = 16 };
 

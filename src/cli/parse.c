@@ -10,7 +10,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include "base/assert.h"
 #include "base/mem.h"
 #include "cli/suggest.h"
 #include "base/units.h"

@@ -29,7 +29,6 @@
 #include "cli/cold/bucket.h"
 #include "cli/data_dir.h"
 #include "cli/data_owner.h"
-#include "log/datadir/dir.h"
 #include "log/format/path.h"
 #include "os/dial.h"
 #include "os/heap.h"

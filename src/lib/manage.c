@@ -1,7 +1,6 @@
 /* Positions, search by time, truncation and verification. */
 #include "lib/lib.h"
 
-#include "base/mem.h"
 #include "log/compact/compact.h"
 
 int64_t rollway_log_start_offset(const struct rollway_log *log)

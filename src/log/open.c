@@ -7,10 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/mem.h"
-#include "log/format/checkpoint.h"
-#include "log/descriptors.h"
 #include "log/read/tail.h"
 #include "log/format/partition_meta.h"
 

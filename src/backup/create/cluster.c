@@ -8,7 +8,6 @@
 #include "backup/schemas/stored.h"
 #include "base/assert.h"
 #include "base/map.h"
-#include "log/format/checkpoint.h"
 #include "metalog/metalog.h"
 
 enum { RECORDS_PER_BATCH = 1000 };

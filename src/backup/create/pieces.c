@@ -18,7 +18,6 @@
 #include "backup/piece_writer.h"
 #include "base/list.h"
 #include "base/order.h"
-#include "log/datadir/dir.h"
 #include "metalog/metalog.h"
 
 enum { TRIES_MAX = 5, STRETCHES_MAX = 20 };

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include "backup/schemas/call.h"
 #include "base/assert.h"
-#include "base/mem.h"
 #include "registry/clashes.h"
 #include "registry/spelling.h"
 

@@ -8,10 +8,8 @@
  */
 #include "broker/partition/partitions_private.h"
 
-#include "base/order.h"
 #include "config/threads.h"
 #include "log/retention/tiered.h"
-#include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
 #include "log/repair/reopen.h"
 #include "log/repair/write_again.h"

@@ -15,7 +15,6 @@
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/shared_start.h"
-#include "broker/partition/troubles.h"
 #include "log/state/cut_file.h"
 #include "log/state/damage.h"
 #include "log/retention/tiered.h"

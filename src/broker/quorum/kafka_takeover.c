@@ -5,7 +5,6 @@
 #include "broker/quorum/kafka_takeover.h"
 
 #include <stdio.h>
-#include "base/mem.h"
 #include "metalog/metalog.h"
 #include "metalog/state_file.h"
 #include "log/format/path.h"

@@ -2,7 +2,6 @@
 #include "broker/replica/repair.h"
 
 #include <inttypes.h>
-#include "base/order.h"
 #include "broker/partition/troubles.h"
 #include "log/state/damage.h"
 #include "log/write/txn.h"

@@ -5,7 +5,6 @@
 #include "auth/principal.h"
 #include "base/assert.h"
 #include "base/out_of_memory.h"
-#include "wire/error.h"
 
 static struct rw_acl resource_named(int8_t resource, struct rw_str name, bool has_patterns)
 {

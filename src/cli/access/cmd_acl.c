@@ -5,7 +5,6 @@
 #include "cli/access/acls.h"
 #include "cli/admin/results.h"
 #include "cli/table.h"
-#include "wire/error.h"
 
 #define OP(name) (1u << RW_OP_##name)
 

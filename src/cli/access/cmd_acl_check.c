@@ -8,7 +8,6 @@
 #include "client/admin/configure.h"
 #include "meta/reserved.h"
 #include "meta/schemas.h"
-#include "wire/error.h"
 
 struct question {
     struct rw_principal who;

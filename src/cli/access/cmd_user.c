@@ -10,7 +10,6 @@
 #include "cli/table.h"
 #include "meta/security.h"
 #include "sasl/scram_keys.h"
-#include "wire/error.h"
 
 enum { PASSWORD_BYTES = 1024, SALT_BYTES = 24, GENERATED_BYTES = 18 };
 

@@ -3,10 +3,8 @@
 
 #include <stdio.h>
 #include "admin/topics.h"
-#include "base/mem.h"
 #include "cli/ranges.h"
 #include "cli/admin/results.h"
-#include "wire/error.h"
 
 /* ---- create ---- */
 

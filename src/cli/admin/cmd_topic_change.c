@@ -1,5 +1,4 @@
 /* rollway topic alter (IncrementalAlterConfigs) and trim (DeleteRecords). */
-#include "base/assert.h"
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -13,7 +12,6 @@
 #include "cli/admin/results.h"
 #include "client/consumer.h"
 #include "os/os.h"
-#include "wire/error.h"
 
 /* ---- alter ---- */
 

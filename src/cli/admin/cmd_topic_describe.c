@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "admin/reassignments.h"
-#include "base/mem.h"
 #include "cli/admin/describe_configs.h"
 #include "cli/admin/replica_states.h"
 #include "base/json.h"

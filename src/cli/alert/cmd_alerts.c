@@ -1,8 +1,6 @@
 /* rollway alert list and try. With --json they print what the broker has answered. */
-#include "base/json.h"
 #include "base/url.h"
 #include "cli/alert/alert.h"
-#include "cli/commands.h"
 #include "cli/printable.h"
 #include "cli/table.h"
 #include "line/text.h"

@@ -6,8 +6,6 @@
 #include "cli/log/common.h"
 #include "log/format/checkpoint.h"
 #include "log/compact/compact.h"
-#include "log/descriptors.h"
-#include "log/follow/refresh.h"
 #include "log/state/damage.h"
 #include "log/segment/scan.h"
 #include "metalog/control.h"

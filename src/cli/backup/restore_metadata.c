@@ -2,7 +2,6 @@
 #include "cli/backup/restore_metadata.h"
 
 #include "base/text.h"
-#include "cli/admin/describe_configs.h"
 #include "config/inherited.h"
 #include "meta/replay.h"
 #include "meta/restoring.h"

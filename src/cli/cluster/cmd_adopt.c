@@ -11,7 +11,6 @@
 #include "cli/cluster/health.h"
 #include "client/admin/moves.h"
 #include "client/admin/configure.h"
-#include "wire/error.h"
 
 typedef struct rw_describe_configs_response_resource settings_out;
 

@@ -4,7 +4,6 @@
 
 #include "admin/reassignments.h"
 #include "cli/admin/results.h"
-#include "wire/error.h"
 
 /* Without topics it is about all partitions, and *ret_n is -1. */
 static int name_partitions(struct rw_cli_client *c, struct rw_arena *arena,

@@ -8,8 +8,6 @@
 #include "cli/move/maintenance.h"
 #include "cli/table.h"
 #include "client/admin/one_topic.h"
-#include "meta/image.h"
-#include "wire/error.h"
 
 enum { TIMEOUT_MS = 60000, PAUSE_US = 100000, ANSWER_US = 5000000 };
 

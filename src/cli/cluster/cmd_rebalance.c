@@ -8,7 +8,6 @@
 #include "client/admin/voters.h"
 #include "client/admin/configure.h"
 #include "meta/drained.h"
-#include "wire/error.h"
 
 static int fail_with(const struct rw_survey *s, int rc)
 {

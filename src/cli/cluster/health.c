@@ -10,7 +10,6 @@
 #include "client/admin/one_topic.h"
 #include "health/questions.h"
 #include "meta/levels.h"
-#include "wire/error.h"
 
 #define ANSWER_US  10000000
 #define CONFIRM_US 1000000

@@ -7,7 +7,6 @@
 #include "cli/cluster/examination.h"
 
 #include "admin/nodes.h"
-#include "wire/error.h"
 
 /* The first connection may have landed on a shard that hangs; the next gets another. */
 enum { FIRST_TRY_US = 1500000, SECOND_TRY_US = 6000000 };

@@ -7,7 +7,6 @@
 #include "admin/topics.h"
 #include "cli/admin/replica_states.h"
 #include "health/durability.h"
-#include "wire/error.h"
 
 typedef struct rw_list_partition_reassignments_response moves;
 

@@ -2,7 +2,6 @@
 #include "cli/cluster/report.h"
 
 #include "base/assert.h"
-#include "config/config.h"
 #include "cli/cluster/archive.h"
 #include "cli/cluster/health.h"
 #include "cli/move/progress.h"

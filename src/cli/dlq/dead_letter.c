@@ -6,7 +6,6 @@
 #include "base/out_of_memory.h"
 #include "base/units.h"
 #include "cli/dlq/frameworks.h"
-#include "os/os.h"
 
 #define WAIT_US 200000
 

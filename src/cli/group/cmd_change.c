@@ -15,7 +15,6 @@
 #include "client/group_offsets.h"
 #include "client/lag.h"
 #include "os/os.h"
-#include "wire/error.h"
 
 static int report_failure(struct rw_cli_client *client, int rc)
 {

@@ -15,7 +15,6 @@
 #include "lib/lib.h"
 #include "log/format/checkpoint.h"
 #include "log/follow/refresh.h"
-#include "log/state/damage.h"
 #include "os/os.h"
 
 bool rw_log_is_data_dir(const char *dir)

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include "cli/log/checkpoints.h"
-#include "log/descriptors.h"
 #include "os/machine.h"
 #include "os/os.h"
 #include "wire/error.h"

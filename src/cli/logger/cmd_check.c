@@ -11,14 +11,12 @@
 #include <unistd.h>
 #include "base/human.h"
 #include "base/mem.h"
-#include "base/units.h"
 #include "log/format/checkpoint.h"
 #include "logger/config.h"
 #include "logger/doubtful.h"
 #include "logger/process.h"
 #include "os/os.h"
 #include "os/places.h"
-#include "os/task.h"
 
 #define SAMPLE_NS INT64_C(1795362001123456000)
 

@@ -8,7 +8,6 @@
 #include "base/mem.h"
 #include "base/out_of_memory.h"
 #include "client/producer.h"
-#include "os/os.h"
 #include "os/socket_out.h"
 #include "rollway/log.h"
 #include "rollway/logger.h"

@@ -8,7 +8,6 @@
 #include "cli/progress_bar.h"
 #include "client/admin/moves.h"
 #include "meta/drained.h"
-#include "wire/error.h"
 
 #define RUN_AGAIN "the reassignments continue; run this again to wait for them"
 

@@ -7,7 +7,6 @@
 #include "client/admin/moves.h"
 #include "client/admin/configure.h"
 #include "meta/drained.h"
-#include "wire/error.h"
 
 typedef struct rw_list_partition_reassignments_response moves_out;
 

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <time.h>
 #include "base/crc32c.h"
-#include "base/mem.h"
 #include "base/out_of_memory.h"
 #include "base/units.h"
 #include "batch/dead_letter.h"

@@ -7,7 +7,6 @@
  */
 #include "base/mem.h"
 #include "cli/pipe/pipe.h"
-#include "wire/error.h"
 
 struct rw_pipe_refused {
     struct rw_pipe_refused *next;

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <stdio.h>
 #include <string.h>
-#include "base/assert.h"
 #include "base/base64.h"
 #include "base/units.h"
 

@@ -9,7 +9,6 @@
 #include "collect/engine/collect.h"
 #include "client/admin/configure.h"
 #include "logger/process.h"
-#include "os/os.h"
 #include "wire/error.h"
 
 enum { FIRST_AGAIN_S = 1, AGAIN_S = 60, BATCH_BYTES_DEFAULT = 1000000 };

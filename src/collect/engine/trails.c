@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include "base/mem.h"
 #include "collect/engine/collect.h"
-#include "line/text.h"
 #include "log/format/path.h"
 #include "base/out_of_memory.h"
 

@@ -1,5 +1,4 @@
 /* The new segment of a group: written under temporary names, then committed (swap.c). */
-#include "log/format/checkpoint.h"
 #include "log/compact/pass.h"
 
 /* One large sync at the end would hold up the syncs of producers on the same disk. */

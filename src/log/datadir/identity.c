@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include "base/mem.h"
 #include "log/format/checkpoint.h"
 #include "log/format/path.h"
 

@@ -8,9 +8,7 @@
 
 #include <string.h>
 
-#include "base/mem.h"
 #include "base/order.h"
-#include "log/descriptors.h"
 #include "log/datadir/inventory.h"
 #include "log/read/reader_index.h"
 #include "log/recovery/recovery.h"

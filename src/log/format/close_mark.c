@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "log/format/checkpoint.h"
-#include "log/format/path.h"
 
 static int parse_mark(void *arg, char *line)
 {

@@ -9,7 +9,6 @@
  */
 #include "log/read/read.h"
 
-#include "base/assert.h"
 #include "log/read/tail.h"
 #include "log/read/unsent.h"
 

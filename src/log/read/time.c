@@ -4,8 +4,6 @@
  */
 #include "log/read/read.h"
 
-#include "base/mem.h"
-
 #define CHUNK (64u << 10)
 
 /* Position to scan from for the first timestamp >= ts: where every earlier record is older. Of the

@@ -7,8 +7,6 @@
  */
 #include "log/read/read.h"
 
-#include "base/mem.h"
-
 #define CHUNK (1u << 20)
 
 struct check {

@@ -5,8 +5,6 @@
  */
 #include "log/recovery/recovery.h"
 
-#include "base/order.h"
-
 struct build {
     struct rw_log *log;
     const struct rw_epochs *checkpoint;

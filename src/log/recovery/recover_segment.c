@@ -15,7 +15,6 @@
  */
 #include "log/recovery/recover_segment.h"
 
-#include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/state/cut_file.h"
 #include "log/read/reader_index.h"

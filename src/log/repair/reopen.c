@@ -2,7 +2,6 @@
 #include "log/repair/reopen.h"
 
 #include "base/order.h"
-#include "log/format/checkpoint.h"
 #include "log/state/damage.h"
 #include "log/repair/splice.h"
 #include "log/recovery/recovery.h"

@@ -5,7 +5,6 @@
  */
 #include "log/repair/repair.h"
 
-#include "log/format/checkpoint.h"
 #include "log/recovery/recovery.h"
 #include "log/repair/substitute.h"
 

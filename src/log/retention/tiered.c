@@ -3,7 +3,6 @@
 
 #include "base/order.h"
 #include "log/format/checkpoint.h"
-#include "log/write/producers_tiered.h"
 #include "log/compact/files.h"
 
 /* `behind`: the bytes that follow it. */

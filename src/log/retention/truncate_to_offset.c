@@ -8,7 +8,6 @@
  */
 #include "log/compact/files.h"
 
-#include "log/format/checkpoint.h"
 #include "log/read/tail.h"
 
 enum { SCAN_BYTES = 64 << 10 };

@@ -1,7 +1,6 @@
 /* Writes a segment's index tails, and finishes its files when it stops growing. */
 #include "log/segment/files.h"
 
-#include "log/format/checkpoint.h"
 #include "log/segment/zeros_ahead.h"
 
 bool rw_log_is_indexed(const struct rw_segment *s)

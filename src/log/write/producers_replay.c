@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "base/mem.h"
 #include "base/order.h"
 #include "log/format/checkpoint.h"
 

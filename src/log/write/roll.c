@@ -5,7 +5,6 @@
 #include "log/write/write.h"
 
 #include "base/assert.h"
-#include "log/segment/zeros_ahead.h"
 #include "log/format/checkpoint.h"
 #include "log/read/tail.h"
 

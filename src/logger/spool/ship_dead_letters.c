@@ -5,9 +5,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "base/bytes.h"
 #include "base/map.h"
-#include "base/mem.h"
 #include "batch/dead_letter.h"
 #include "log/format/path.h"
 #include "logger/spool/ship.h"

@@ -18,7 +18,7 @@ struct fixture {
 
 static void init(struct fixture *f, uint64_t seed)
 {
-    *f = (struct fixture){.hints = {&f->syncs}};
+    *f = (struct fixture){0};
     log_test_init_sim(&f->t, seed, false);
     f->t.config.flush_messages = 1;
 }
