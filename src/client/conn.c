@@ -10,7 +10,6 @@
  */
 #include "client/conn.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include "base/assert.h"

@@ -9,7 +9,6 @@
  * Names of listeners are the same in upper and lower case, as in Kafka. Those of
  * controller.listener.names are opened only on a node that process.roles makes a controller.
  */
-#include <stdio.h>
 #include <strings.h>
 #include "base/units.h"
 #include "config/config_private.h"

@@ -6,7 +6,6 @@
  */
 #include "config/config.h"
 
-#include <stdlib.h>
 #include <strings.h>
 #include "base/assert.h"
 #include "config/config_private.h"

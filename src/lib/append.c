@@ -9,7 +9,6 @@
 #include "lib/lib.h"
 
 #include <limits.h>
-#include <string.h>
 
 #include "base/mem.h"
 

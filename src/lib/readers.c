@@ -5,7 +5,6 @@
 #include "lib/lib.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/order.h"
 #include "lib/reader_file.h"

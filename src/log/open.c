@@ -4,9 +4,6 @@
  */
 #include "log/recovery/recovery.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "base/mem.h"
 #include "log/read/tail.h"
 #include "log/format/partition_meta.h"

@@ -12,7 +12,6 @@
  */
 #include "broker/connection/conn.h"
 
-#include <string.h>
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"

@@ -2,7 +2,6 @@
 #include "cli/commands.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include "admin/reassignments.h"
 #include "cli/admin/describe_configs.h"

@@ -4,7 +4,6 @@
  */
 #include "cli/help/config_docs.h"
 
-#include <inttypes.h>
 #include <string.h>
 #include "base/assert.h"
 #include "base/human.h"

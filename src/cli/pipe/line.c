@@ -1,6 +1,5 @@
 /* What a pipe does with a record, and when its progress is stored. */
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 #include "base/human.h"
 #include "cli/pipe/pipe.h"

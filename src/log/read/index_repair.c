@@ -42,14 +42,7 @@ static int collect(struct mend *m)
     const size_t most = (size_t)m->log->config.index_bytes_max;
     rw_log_unlock(m->log);
     rw_log_scan(m->log, m->s, 0, size, INT64_MAX, NULL, CHUNK, &scan);
-    while ((rc = rw_scan_next(&scan)) != 0 && m->offsets.n < most) {
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
-            rc = rw_scan_resync(&scan);
-            if (rc == 1)
-                continue;
-        }
-        if (rc != 1)
-            break;
+    while ((rc = rw_scan_next_readable(&scan)) == 1 && m->offsets.n < most) {
         if (rw_segment_tails_full(&m->scratch))
             take_tails(m);
         rw_segment_note(&m->scratch, &scan.batch, scan.at, interval);

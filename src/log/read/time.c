@@ -61,11 +61,7 @@ static int find_in_segment(struct rw_log *log, struct rw_segment *s, uint64_t si
     rw_log_scan(log, s, start_position(log, s, size, end, ts), size, end, NULL, CHUNK, &scan);
     int rc = 1, found = 0;
     while (rc == 1 && !found) {
-        rc = rw_scan_next(&scan);
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
-            rc = rw_scan_resync(&scan);
-            continue;
-        }
+        rc = rw_scan_next_readable(&scan);
         if (rc != 1 || rw_batch_last_offset(&scan.batch) >= below)
             break;
         if (scan.batch.max_timestamp < ts || rw_batch_last_offset(&scan.batch) < from)
@@ -186,15 +182,8 @@ static int see_part(struct rw_log *log, int64_t start, int64_t below, struct new
         from.at = 0;
     rw_log_scan(log, part->s, from.at, part->size, part->end, NULL, CHUNK, &scan);
     int rc;
-    while ((rc = rw_scan_next(&scan)) != 0) {
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
-            rc = rw_scan_resync(&scan);
-            if (rc == 1)
-                continue;
-        }
-        const struct rw_batch *b = &scan.batch;
-        if (rc != 1 || rw_batch_last_offset(b) >= below)
-            break;
+    const struct rw_batch *b = &scan.batch;
+    while ((rc = rw_scan_next_readable(&scan)) == 1 && rw_batch_last_offset(b) < below) {
         int64_t newest = b->max_timestamp;
         if (newest <= part->timestamp || !b->records_count || rw_batch_last_offset(b) < start)
             continue;

@@ -149,16 +149,11 @@ static int see_times(struct rw_log *log, struct rw_segment *s, uint64_t size, in
     if (log->is_replica && rw_log_has_damage_in(log, (struct rw_range){s->base, end}))
         return RW_E_CORRUPT; /* the others would delete their intact batches too */
     rw_log_scan(log, s, 0, size, end, NULL, 64u << 10, &scan);
-    while ((rc = rw_scan_next(&scan)) != 0) {
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
-            rc = rw_scan_resync(&scan);
-        else if (rc == 1 && scan.batch.max_timestamp > newest) {
+    while ((rc = rw_scan_next_readable(&scan)) == 1)
+        if (scan.batch.max_timestamp > newest) {
             newest = scan.batch.max_timestamp;
             at = rw_batch_last_offset(&scan.batch);
         }
-        if (rc != 1)
-            break;
-    }
     rw_scan_deinit(&scan);
     if (rc < 0)
         return rc;

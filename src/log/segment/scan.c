@@ -402,6 +402,14 @@ int rw_scan_resync(struct rw_scan *s)
     return rc == RW_E_SHORT ? 0 : rc;
 }
 
+int rw_scan_next_readable(struct rw_scan *s)
+{
+    int rc = rw_scan_next(s);
+    while ((rc == RW_E_CORRUPT || rc == RW_E_SHORT) && (rc = rw_scan_resync(s)) == 1)
+        rc = rw_scan_next(s);
+    return rc;
+}
+
 int rw_scan_next_intact(struct rw_scan *s, const uint8_t **ret_p, bool *skipped)
 {
     int rc;

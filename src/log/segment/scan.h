@@ -83,6 +83,8 @@ RW_MUST int rw_scan_check(struct rw_scan *s, const uint8_t **ret_p);
  * none. The bytes are searched only where no entry follows.
  */
 int rw_scan_resync(struct rw_scan *s);
+/* rw_scan_next() that passes over corrupt headers. */
+int rw_scan_next_readable(struct rw_scan *s);
 /* Moves to the next batch whose CRC is right: 1, or 0 when there is none. Sets *skipped when it has
  * passed over damage. RW_E_NOMEM, RW_E_IO. */
 int rw_scan_next_intact(struct rw_scan *s, const uint8_t **ret_p, bool *skipped);
