@@ -1,4 +1,5 @@
-/* Deletes old records: trimming and retention. log/retention/retain.c decides which segments are deleted. */
+/* Deletes old records: trimming and retention. log/retention/retain.c decides which segments are
+ * deleted. */
 #include "lib/lib.h"
 
 #include "log/retention/trimmed.h"

@@ -5,7 +5,8 @@
  * off. Here it waits, and its record shares one sync with the Complete record.
  *
  * Only the report of the latest attempt counts. A marker of an earlier one may still be on its way
- * when the next transaction begins; the partition knows it by the effect's offset (log/write/txn.c).
+ * when the next transaction begins; the partition knows it by the effect's offset
+ * (log/write/txn.c).
  */
 #include "base/backoff.h"
 #include "base/text.h"

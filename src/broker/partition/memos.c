@@ -1,6 +1,6 @@
 /*
- * Keeps a log's in-memory producer state (log/write/producers_memo.h) while the log is closed or a job
- * has it. Only partitions with transactions have any, so the memos are in a map of the shard.
+ * Keeps a log's in-memory producer state (log/write/producers_memo.h) while the log is closed or a
+ * job has it. Only partitions with transactions have any, so the memos are in a map of the shard.
  */
 #include "broker/partition/partitions_private.h"
 

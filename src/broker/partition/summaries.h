@@ -1,7 +1,7 @@
 /*
- * The summaries of all partitions' logs (log/datadir/summary.h), as the last broker on this data directory
- * left them: partitions whose files nobody touched since are in service without being opened, and
- * one whose directory is missing is told from one that never had any. The file is
+ * The summaries of all partitions' logs (log/datadir/summary.h), as the last broker on this data
+ * directory left them: partitions whose files nobody touched since are in service without being
+ * opened, and one whose directory is missing is told from one that never had any. The file is
  * rollway-partition-summaries. (summaries.c)
  */
 #pragma once

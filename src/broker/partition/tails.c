@@ -1,6 +1,6 @@
 /*
- * Gives the memory of tails (log/read/tail.h) and of direct writes back to the pool when the writing
- * has ended. A shard that has none has no timer.
+ * Gives the memory of tails (log/read/tail.h) and of direct writes back to the pool when the
+ * writing has ended. A shard that has none has no timer.
  */
 #include "broker/partition/partitions_private.h"
 

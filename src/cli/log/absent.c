@@ -1,6 +1,7 @@
 /*
- * See absent.h; log/datadir/judge.h has the rules. The metadata that decides is read after the directories
- * were missed, because a broker records a deletion or a move before it removes the files.
+ * See absent.h; log/datadir/judge.h has the rules. The metadata that decides is read after the
+ * directories were missed, because a broker records a deletion or a move before it removes the
+ * files.
  */
 #include "cli/log/absent.h"
 
