@@ -125,10 +125,12 @@ def promises(build: Build) -> list[Job]:
     chatter = "test/monitoring/chatter"
     alerts = scenarios("monitoring", f"monitoring/alerts.py ROLLWAY {build.folder}/{chatter}",
                        build, 2400, Lane.ALONE)
+    first = scenarios("together, first seed", TOGETHER + "--first 1 --seeds 1", build, 2400)
     return [scenarios("sickness", "cluster/sickness.py ROLLWAY --long", build, 2400),
             scenarios("survival", "cluster/survival.py ROLLWAY", build, 2400),
             scenarios("chaos, hurried", CHAOS + "--faults 60 --hurried", build, 1800),
-            scenarios("together, first seed", TOGETHER + "--first 1 --seeds 1", build, 2400),
+            # Three nodes with TLS and a dozen clients miss their timeouts on the share of one place.
+            replace(first, width=4 * CORES),
             scenarios("together", TOGETHER + "--first 2 --seeds 5", build, 2400, Lane.ALONE),
             replace(script("upgrade --quick", 2400), targets=["rollway"]),
             script("upgrade --long", 2400), replace(alerts, targets=["rollway", chatter])]
