@@ -11,6 +11,7 @@
 struct rw_web_answer {
     int status;        /* 0: none has arrived */
     bool is_delimited; /* by a length or by chunks; else a body that was cut off looks whole */
+    bool has_proxy;    /* the environment names one, which libcurl uses unless no_proxy objects */
     bool has_advice;   /* the header Rollway-Advice */
     char warning[160]; /* the header Rollway-Warning, or its beginning */
     struct rw_buf body;
@@ -43,3 +44,9 @@ struct rw_web_tls {
     void *arg;
     bool checks_host;
 };
+
+/* For an error message, after the host: a proxy may be what has failed or answered. */
+static inline const char *rw_web_route(const struct rw_web_call *c)
+{
+    return c->answer.has_proxy ? " (a proxy is set)" : "";
+}

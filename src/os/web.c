@@ -2,6 +2,7 @@
 #include "os/web.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <strings.h>
 #include "base/loopback.h"
 #include "base/order.h"
@@ -136,7 +137,7 @@ static CURLcode set_tls(struct transfer *t)
 
 static CURLcode set_options(struct transfer *t)
 {
-    const struct rw_web_call *c = t->call;
+    struct rw_web_call *c = t->call;
     CURL *h = t->handle;
     set_limits(h, c);
     rw_curl.easy_setopt(h, CURLOPT_HTTPHEADER, t->headers);
@@ -153,6 +154,10 @@ static CURLcode set_options(struct transfer *t)
     CURLcode result = rw_curl.easy_setopt(h, CURLOPT_CUSTOMREQUEST, c->method);
     if (!result && (c->is_direct || rw_host_is_loopback(c->host)))
         result = rw_curl.easy_setopt(h, CURLOPT_NOPROXY, "*");
+    else
+        c->answer.has_proxy =
+            getenv("all_proxy") || getenv("ALL_PROXY") ||
+            (t->tls ? getenv("https_proxy") || getenv("HTTPS_PROXY") : !!getenv("http_proxy"));
     return result || !t->tls ? result : set_tls(t);
 }
 

@@ -142,7 +142,7 @@ static int take_document(const struct rw_web_call *c, struct rw_buf *out, struct
     }
     const bool is_refusal = status == 400 || status == 401 || status == 403;
     return rw_err_set(ret_err, is_refusal ? RW_E_AUTH : RW_E_REFUSED,
-                      "%s has answered with status %d", c->host, status);
+                      "%s%s has answered with status %d", c->host, rw_web_route(c), status);
 }
 
 int rw_web_fetch(const struct rw_env *env, struct rw_dialer *dialer,
@@ -169,7 +169,7 @@ int rw_web_fetch(const struct rw_env *env, struct rw_dialer *dialer,
     if (rc == RW_OK)
         rc = take_document(&c, out, ret_err);
     else if (c.host[0])
-        rw_err_set(ret_err, rc, "no answer from %s: %s", c.host, why.text);
+        rw_err_set(ret_err, rc, "no answer from %s%s: %s", c.host, rw_web_route(&c), why.text);
     else
         rw_err_set(ret_err, rc, "%s", why.text);
     rw_web_call_deinit(&c);

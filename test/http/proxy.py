@@ -77,6 +77,15 @@ def _():
     same([], hook.posts)
 
 
+@scenario("when the proxy rejects its password, the error mentions the proxy")
+def _():
+    hook, env = Hook(), through(Proxy().environment["http_proxy"].replace("hush", "wrong"))
+    b = Web("rollway.alerts.webhook.urls=" + far(hook.url), env=env)
+    put(b, RULE)
+    becomes(b, "Always", lastError="(a proxy is set) answers with HTTP 40")
+    same([], hook.posts)
+
+
 @scenario("a mistyped proxy is reported without its password, and searches do not use it")
 def _():
     hook, env = Hook(), through("http://ann:hush@127.0.0.1:port")

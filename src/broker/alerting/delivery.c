@@ -82,13 +82,14 @@ static void post_notice(struct rw_job *job)
     const char *body = rw_buf_cstr(&x->call.answer.body);
     const int n_quoted = quotable_length(x, body);
     if (status)
-        rw_err_set(&x->outcome, RW_E_REFUSED, "%s at %s:%u answers with HTTP %d%s%s%.*s", kind,
-                   x->call.host, x->call.port, status,
+        rw_err_set(&x->outcome, RW_E_REFUSED, "%s at %s:%u%s answers with HTTP %d%s%s%.*s", kind,
+                   x->call.host, x->call.port, rw_web_route(&x->call), status,
                    status / 100 == 3 ? ", and redirections are not followed" : "",
                    n_quoted ? ": " : "", n_quoted, body);
     else
-        rw_err_set(&x->outcome, RW_E_REFUSED, "%s at %s:%u does not take alerts: %s", kind,
-                   x->call.host, x->call.port, err.code ? err.text : rw_code_text(rc));
+        rw_err_set(&x->outcome, RW_E_REFUSED, "%s at %s:%u%s does not take alerts: %s", kind,
+                   x->call.host, x->call.port, rw_web_route(&x->call),
+                   err.code ? err.text : rw_code_text(rc));
 }
 
 /* ---- on the shard ---- */
