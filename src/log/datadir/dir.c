@@ -72,11 +72,12 @@ uint64_t rw_log_dir_generation(const struct rw_log_dir *d)
     return generation;
 }
 
-/* [L] Writes the lines, which then are what the file says; takes them over in any case. */
+/* [L] Writes the lines, unless making them has failed with `rc`. Takes them over in any case. */
 static int replace_lines(struct rw_log_dir *d, enum rw_checkpoint which,
-                         struct rw_offset_table *lines)
+                         struct rw_offset_table *lines, int rc)
 {
-    int rc = rw_offset_table_store(d->env, d->path, which, lines);
+    if (!rc)
+        rc = rw_offset_table_store(d->env, d->path, which, lines);
     struct rw_offset_table gone = *lines;
     if (!rc) {
         gone = d->checkpoints[which];
@@ -97,10 +98,7 @@ int rw_log_dir_set_checkpoint(struct rw_log_dir *d, enum rw_checkpoint which, co
     if (rw_offset_table_find(now, topic, partition) != offset) {
         rc = rw_offset_table_add_changed(&changed, now,
                                          (struct rw_checkpoint_entry){topic, partition, offset});
-        if (!rc)
-            rc = replace_lines(d, which, &changed);
-        else
-            rw_offset_table_deinit(&changed);
+        rc = replace_lines(d, which, &changed, rc);
     }
     unlock(d);
     return rc;
@@ -116,10 +114,7 @@ static int drop_topic(struct rw_log_dir *d, enum rw_checkpoint which, const char
         if (strcmp(now->at[i].topic, topic) != 0)
             rc = rw_offset_table_add(&kept, now->at[i].topic, now->at[i].partition,
                                      now->at[i].offset);
-    if (!rc)
-        return replace_lines(d, which, &kept);
-    rw_offset_table_deinit(&kept);
-    return rc;
+    return replace_lines(d, which, &kept, rc);
 }
 
 int rw_log_dir_forget_topic(struct rw_log_dir *d, const char *topic, int32_t partition)
@@ -134,26 +129,16 @@ int rw_log_dir_forget_topic(struct rw_log_dir *d, const char *topic, int32_t par
     return rc;
 }
 
-/* [L] */
-static int write_entries(struct rw_log_dir *d, enum rw_checkpoint which,
-                         const struct rw_checkpoint_entry *entries, size_t n)
-{
-    struct rw_offset_table lines = {0};
-    int rc = RW_OK;
-    for (size_t i = 0; i < n && !rc; i++)
-        rc = rw_offset_table_add(&lines, entries[i].topic, entries[i].partition, entries[i].offset);
-    if (!rc)
-        return replace_lines(d, which, &lines);
-    rw_offset_table_deinit(&lines);
-    return rc;
-}
-
 int rw_log_dir_write_collected(struct rw_log_dir *d, enum rw_checkpoint which,
                                const struct rw_checkpoint_entry *entries, size_t n,
                                uint64_t generation)
 {
+    struct rw_offset_table lines = {0};
     lock(d);
-    int rc = d->generation == generation ? write_entries(d, which, entries, n) : RW_E_AGAIN;
+    int rc = d->generation == generation ? RW_OK : RW_E_AGAIN;
+    for (size_t i = 0; i < n && !rc; i++)
+        rc = rw_offset_table_add(&lines, entries[i].topic, entries[i].partition, entries[i].offset);
+    rc = replace_lines(d, which, &lines, rc);
     unlock(d);
     return rc;
 }
@@ -248,16 +233,14 @@ static int make_dirs(const struct rw_env *env, const char *path)
 
 static int take_lock(struct rw_log_dir *d, struct rw_err *err)
 {
-    struct rw_path path;
-    int rc = rw_path_join(&path, d->path, RW_LOCK_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(d->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &d->lock);
-    if (!rc)
-        rc = d->lock->ops->lock(d->lock);
+    const int rc = rw_file_lock_in(d->env, d->path, RW_LOCK_NAME, &d->lock);
     if (rc == RW_E_LOCKED)
-        return rw_err_set(err, rc, "%s is in use by another process (%s is locked)", d->path,
-                          path.s);
-    return rc ? rw_err_set(err, rc, "cannot lock %s: %s", path.s, rw_code_text(rc)) : RW_OK;
+        return rw_err_set(err, rc,
+                          "%s is in use by another process (%s/" RW_LOCK_NAME " is locked)",
+                          d->path, d->path);
+    return rc ? rw_err_set(err, rc, "cannot lock %s/" RW_LOCK_NAME ": %s", d->path,
+                           rw_code_text(rc))
+              : RW_OK;
 }
 
 struct rw_file *rw_log_dir_lock_file(const struct rw_log_dir *d)
@@ -306,17 +289,13 @@ static int take_inventory(struct rw_log_dir *d)
  * read are in the cache alone: what is built on them must not see older ones come back. */
 static int take_mark(struct rw_log_dir *d)
 {
-    struct rw_path path;
-    int rc = d->clean ? rw_path_join(&path, d->path, RW_CLEAN_NAME, NULL) : RW_OK;
-    if (!rc && d->clean)
-        rc = rw_file_remove(d->env, path.s);
+    const int rc = d->clean ? rw_file_unlink_in(d->env, d->path, RW_CLEAN_NAME) : RW_OK;
     return rc ? rc : d->env->vfs->ops->sync_dir(d->env->vfs, d->path);
 }
 
 static void remove_lock_file(const struct rw_log_dir *d)
 {
-    struct rw_path path;
-    if (rw_path_join(&path, d->path, RW_LOCK_NAME, NULL) || rw_file_remove(d->env, path.s))
+    if (rw_file_unlink_in(d->env, d->path, RW_LOCK_NAME))
         rw_diag(d->env->diag, RW_WARN, "log", "an empty lock file was left",
                 rw_kv_str("dir", d->path));
 }

@@ -45,9 +45,7 @@ static int trace(const struct rw_env *env, const char *dir, int64_t base,
     struct rw_stat names, log, manifest;
     int rc = env->vfs->ops->stat(env->vfs, dir, &names);
     if (!rc)
-        rc = rw_path_of(&path, dir, base, RW_SUFFIX_LOG, NULL);
-    if (!rc)
-        rc = env->vfs->ops->stat(env->vfs, path.s, &log);
+        rc = rw_segment_stat(env, dir, base, &log);
     if (!rc)
         rc = rw_path_join(&path, dir, RW_MANIFEST_NAME, NULL);
     if (rc)

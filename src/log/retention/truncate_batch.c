@@ -122,25 +122,19 @@ int rw_log_truncate_records(struct rw_log *log, int64_t offset)
 
 int rw_log_finish_truncate_batch(struct rw_log *log)
 {
-    struct rw_file *f;
+    struct rw_buf kept = {0};
     struct rw_batch batch;
-    uint64_t size = 0;
-    size_t got = 0;
-    int rc = rw_file_open_in(log->env, log->dir, KEPT_NAME, RW_OPEN_READ, &f);
-    if (rc)
-        return rc == RW_E_NOT_FOUND ? RW_OK : rc;
-    rc = f->ops->size(f, &size);
-    uint8_t *p = rw_alloc((size_t)size + 1);
-    if (!rc)
-        rc = p ? rw_file_read_at(f, 0, p, (size_t)size, &got) : RW_E_NOMEM;
-    rw_file_close(f);
-    bool whole = !rc && rw_batch_check(p, got, &batch) == RW_OK && rw_batch_size(&batch) == got;
+    int rc = rw_file_load_in(log->env, log->dir, KEPT_NAME, &kept);
+    if (rc == RW_E_NOT_FOUND)
+        return RW_OK;
+    const bool whole =
+        !rc && rw_batch_check(kept.p, kept.n, &batch) == RW_OK && rw_batch_size(&batch) == kept.n;
     if (!rc)
         rw_diag(log->env->diag, RW_WARN, "log", "finishing a truncation that was interrupted",
                 rw_kv_str("dir", log->dir), rw_kv_bool("whole", whole),
                 rw_kv_int("end", atomic_load(&log->state.end)));
     if (whole && batch.base_offset == atomic_load(&log->state.end))
-        rc = put_back(log, p, got);
-    rw_free(p);
+        rc = put_back(log, kept.p, kept.n);
+    rw_buf_deinit(&kept);
     return rc ? rc : rw_file_remove_in(log->env, log->dir, KEPT_NAME);
 }

@@ -8,6 +8,7 @@
 
 #include "base/order.h"
 #include "log/format/checkpoint.h"
+#include "log/write/producers_tiered.h"
 
 struct search {
     struct rw_log *log;
@@ -57,31 +58,22 @@ static int load_snapshot(struct rw_log *log, int64_t *ret_from)
 {
     struct rw_vfs *vfs = log->env->vfs;
     struct search q = {.log = log, .below = atomic_load(&log->state.end) + 1};
-    struct rw_buf bytes;
-    rw_buf_init(&bytes);
     int rc;
     for (;;) {
         q.best = -1;
         rc = vfs->ops->list(vfs, log->dir, see_snapshot, &q);
         if (rc || q.best < 0)
             break;
-        struct rw_path path;
-        rw_buf_clear(&bytes);
-        rc = rw_path_of(&path, log->dir, q.best, RW_SUFFIX_SNAPSHOT, NULL);
-        if (!rc)
-            rc = rw_file_load(log->env, path.s, &bytes);
-        if (!rc)
-            rc = rw_producers_snapshot_decode(&log->write.producers, rw_slice(bytes.p, bytes.n));
+        rc = rw_log_read_snapshot(log, q.best, &log->write.producers);
         if (rc == RW_OK || rc == RW_E_NOMEM || rc == RW_E_IO)
             break;
         rw_diag(log->env->diag, RW_WARN, "log", "a producer snapshot is not usable",
-                rw_kv_str("path", path.s), rw_kv_code("error", rc));
-        rc = rw_file_remove(log->env, path.s);
+                rw_kv_str("dir", log->dir), rw_kv_int("offset", q.best), rw_kv_code("error", rc));
+        rc = rw_segment_remove_file(log->env, log->dir, q.best, RW_SUFFIX_SNAPSHOT);
         if (rc)
             break;
         q.below = q.best;
     }
-    rw_buf_deinit(&bytes);
     log->write.snapshot_at = rc ? -1 : q.best;
     *ret_from = q.best;
     return rc;
