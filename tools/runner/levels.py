@@ -129,7 +129,7 @@ def promises(build: Build) -> list[Job]:
     return [scenarios("sickness", "cluster/sickness.py ROLLWAY --long", build, 2400),
             scenarios("survival", "cluster/survival.py ROLLWAY", build, 2400),
             scenarios("chaos, hurried", CHAOS + "--faults 60 --hurried", build, 1800),
-            # Three nodes with TLS and a dozen clients miss their timeouts on the share of one place.
+            # On one place, three nodes with TLS and a dozen clients miss their timeouts.
             replace(first, width=4 * CORES),
             scenarios("together", TOGETHER + "--first 2 --seeds 5", build, 2400, Lane.ALONE),
             replace(script("upgrade --quick", 2400), targets=["rollway"]),
