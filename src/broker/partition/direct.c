@@ -1,6 +1,6 @@
 /*
  * Runs a follower's large appends past the page cache (log/write/direct.h): nobody will read them
- * soon, and new pages cost more processor time than all else.
+ * soon, and new pages cost more CPU time than all else.
  *
  * Invariant: while p->direct is set the partition is held, does not serve as a leader, and its log
  * does not grow. The batches count only if the replica still follows in the same leader epoch when

@@ -11,15 +11,20 @@
 #include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/recovery/evidence.h"
-#include "log/recovery/recover_segment.h"
+#include "log/recovery/recovery.h"
 
 /* ---- lost segments whose entries remain ---- */
 
-/* 1: it has, though that batch may be corrupt. */
-static int has_own_last_batch(const struct rw_segment *s)
+/* 1: no entry has another intact batch in its place. Its own may be corrupt or missing. */
+static int has_own_batches(struct rw_log *log, struct rw_segment *s)
 {
-    const int rc = rw_scan_has_other_batch(s->file, s->size, &s->batches.last,
-                                           (struct rw_range){s->base, INT64_MAX});
+    struct rw_entry_cursor c;
+    rw_entry_cursor_init(&c, log, s);
+    int rc = rw_entry_cursor_move(&c, 0);
+    while (!rc && c.has_next && c.next.at < s->size &&
+           !(rc = rw_scan_has_other_batch(s->file, s->size, &c.next,
+                                          (struct rw_range){s->base, INT64_MAX})))
+        rc = rw_entry_cursor_step(&c);
     return rc < 0 ? rc : !rc;
 }
 
@@ -33,7 +38,7 @@ static int is_named_by(struct rw_log *log, int64_t before, int64_t base)
         return rc;
     const struct rw_batch_index *x = &s->batches;
     if (x->is_closed && x->closing.offset == base && s->size <= x->closing.at)
-        rc = s->size == x->closing.at ? has_own_last_batch(s) : rw_segment_matches_index(log, s);
+        rc = has_own_batches(log, s);
     rw_segment_unref(s);
     return rc;
 }

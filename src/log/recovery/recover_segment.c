@@ -149,7 +149,9 @@ static int walk_after_crash(struct pass *p, const struct rw_resume_point *point)
     /* With nothing to read in the last segment, the sync in recover.c is enough. */
     if (!rc && (p->notes_from < p->file_size || is_sealed(p)))
         rc = drop_cached_pages(p->s->file, p->notes_from, p->file_size, &p->rewrites);
-    return rc ? rc : walk_from(p, RW_WALK_RECOVER, p->notes_from);
+    /* The entries before a resume point were not synced with it, and the last batch needs its own.
+     */
+    return rc ? rc : walk_from(p, RW_WALK_RECOVER, p->notes_from - (p->notes_from > 0));
 }
 
 static int rebuild_indexes(struct pass *p)
@@ -307,7 +309,8 @@ static int conclude(struct pass *p, bool *ret_is_last)
 
 /* ---- how much to read ---- */
 
-int rw_segment_matches_index(struct rw_log *log, struct rw_segment *s)
+/* 1: the last header in the file equals its entry. */
+static int matches_index(struct rw_log *log, struct rw_segment *s)
 {
     uint8_t header[RW_BATCH_HEADER_SIZE];
     struct rw_entry_cursor c;
@@ -330,7 +333,7 @@ static int ends_as_closed(struct pass *p)
     if (!is_sealed(p) || !x->is_closed || x->closing.at != rw_entry_end_at(&x->last) ||
         x->closing.at != p->file_size || end > p->task->next_base)
         return 0;
-    const int rc = rw_segment_matches_index(p->log, s);
+    const int rc = matches_index(p->log, s);
     s->found_end = end;
     s->is_whole = x->closing.offset >= p->task->next_base;
     return rc;

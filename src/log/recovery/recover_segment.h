@@ -15,6 +15,3 @@ struct rw_segment_task {
  * go. Its file is not cut yet. RW_E_AGAIN: see rw_walk_next(). */
 RW_MUST int rw_log_load_segment(struct rw_log *log, struct rw_segment *s,
                                 const struct rw_segment_task *task, bool *ret_is_last);
-/* 1: the last batch that the file has room for equals its entry, or there is none. Otherwise 0, or
- * the error of a read. */
-RW_MUST int rw_segment_matches_index(struct rw_log *log, struct rw_segment *s);

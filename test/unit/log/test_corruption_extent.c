@@ -202,6 +202,31 @@ static void a_flipped_offset_does_not_hide_the_loss_of_the_last_segment(void **s
     log_test_deinit(&t);
 }
 
+static void nor_does_any_corrupt_header_in_a_segment_that_is_cut(void **state)
+{
+    (void)state;
+    for (uint64_t byte = 0; byte < RW_BATCH_HEADER_SIZE; byte++) {
+        struct log_test t;
+        struct rw_path path;
+        log_test_init_sim(&t, 1, false);
+        open_log(&t, 0);
+        log_test_append(&t, RECORDS, 1000, 20);
+        assert_int_equal(rw_log_roll(t.log), RW_OK);
+        log_test_append(&t, LOST, 2000, 20);
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        log_test_close(&t, false);
+        assert_int_equal(rw_path_of(&path, t.dir, RECORDS, RW_SUFFIX_LOG, NULL), RW_OK);
+        rw_sim_disk_lose(t.disk, path.s);
+        assert_int_equal(rw_path_of(&path, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+        rw_sim_disk_shorten(t.disk, path.s, RW_BATCH_HEADER_SIZE + 1);
+        assert_int_equal(rw_sim_disk_rot(t.disk, path.s, byte, 8), RW_OK);
+        open_log(&t, 0);
+        assert_int_equal(rw_log_end(t.log), RECORDS + LOST);
+        assert_true(rw_log_has_damage_in(t.log, (struct rw_range){RECORDS, RECORDS + LOST}));
+        log_test_deinit(&t);
+    }
+}
+
 static void append_in_epoch(struct log_test *t, int epoch)
 {
     struct rw_buf batch = {0};
@@ -328,6 +353,7 @@ int main(void)
         cmocka_unit_test(the_next_offset_inside_a_corrupt_batch_does_not_hide_the_next_batch),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_truncation_of_a_compacted_segment),
         cmocka_unit_test(a_flipped_offset_does_not_hide_the_loss_of_the_last_segment),
+        cmocka_unit_test(nor_does_any_corrupt_header_in_a_segment_that_is_cut),
         cmocka_unit_test(a_corrupt_header_before_an_unsynced_epoch_is_restored),
         cmocka_unit_test(a_retry_of_a_corrupt_batch_below_the_snapshot_waits_for_the_repair),
         cmocka_unit_test(a_replica_knows_the_epoch_of_a_lost_batch),

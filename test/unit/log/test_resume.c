@@ -196,6 +196,32 @@ static void a_point_in_other_batches_is_not_believed(void **state)
     log_test_deinit(&t);
 }
 
+/* The only entry that survives is that of a later batch, which does not. */
+static void the_entries_that_a_power_cut_took_below_the_point_are_written_again(void **state)
+{
+    enum { KEPT = 10 };
+    struct log_test t;
+    struct rw_path segment, index;
+    (void)state;
+    begin(&t, 1);
+    for (int i = 0; i < KEPT; i++)
+        log_test_append(&t, 1, 1000, VALUE_BYTES);
+    store_point_at_end(&t);
+    const uint64_t size = rw_log_active(t.log)->size;
+    log_test_append(&t, 1, 1000, VALUE_BYTES);
+    assert_int_equal(rw_batch_index_write(t.log, rw_log_active(t.log)), RW_OK);
+    log_test_close(&t, false);
+    assert_int_equal(rw_path_of(&segment, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_path_of(&index, t.dir, 0, RW_SUFFIX_BATCHINDEX, NULL), RW_OK);
+    rw_sim_disk_shorten(t.disk, segment.s, size);
+    for (uint64_t slot = 0; slot < KEPT; slot++)
+        assert_int_equal(rw_sim_disk_rot(t.disk, index.s, slot * RW_ENTRY_BYTES, 1), RW_OK);
+    open_log(&t, true);
+    assert_int_equal(rw_log_end(t.log), KEPT);
+    assert_int_equal(rw_log_active(t.log)->batches.n, KEPT);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +229,7 @@ int main(void)
         cmocka_unit_test(what_lies_below_the_point_is_not_read),
         cmocka_unit_test(a_point_waits_for_the_sync_and_goes_with_its_batches),
         cmocka_unit_test(a_point_in_other_batches_is_not_believed),
+        cmocka_unit_test(the_entries_that_a_power_cut_took_below_the_point_are_written_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
