@@ -167,7 +167,7 @@ struct rw_config *rw_sim_settings_of(int node)
     if (!code)
         code = rw_config_load_text(config, "simulation", rw_str(rw_buf_cstr(&text)), &err);
     if (!code)
-        code = rw_config_finish(config, true, &err);
+        code = rw_config_finish(config, &err);
     RW_SIM_CHECK(code == RW_OK, "settings: %s", err.text);
     rw_buf_deinit(&text);
     return config;

@@ -13,7 +13,6 @@
 #include "cli/connect.h"
 #include "cli/help/help.h"
 #include "cli/protobuf_loader.h"
-#include "cli/times.h"
 #include "os/machine.h"
 
 /* As after a kill, nothing is flushed, committed or removed: other threads are still at work, and
@@ -81,11 +80,6 @@ static int show_group(struct rw_cli *cli)
 
 static int run_command(struct rw_cli *cli, const struct rw_command *command)
 {
-    for (int i = 0; i < cli->parsed.n_values; i++) {
-        const struct rw_cli_value *v = &cli->parsed.values[i];
-        if (rw_typed_is_doubtful(v->reading))
-            rw_cli_warn_of_months(v->option->name, v->text);
-    }
     if (command == &rw_cmd_server || command == &rw_cmd_dev)
         rw_on_out_of_memory(NULL); /* a broker rejects the request, and goes on */
     return command->run ? command->run(cli)

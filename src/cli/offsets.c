@@ -37,13 +37,13 @@ int64_t rw_offset_at(struct rw_offset_point point, int64_t start, int64_t end)
     return INT64_MAX;
 }
 
-/* What is likely months is refused, because a trim would delete too much. */
+/* What may be months is refused, because a trim would delete too much. */
 static bool read_time(const char *text, size_t n, int64_t now_ms, int64_t *ret_ms)
 {
     enum { HOUR_MS = 3600000 };
     struct rw_typed_point t;
-    if (rw_typed_point((struct rw_str){text, (int32_t)n}, RW_POINT_OF_OPTION, now_ms, &t) >
-        RW_TYPED_DOUBTFUL)
+    if (rw_typed_point((struct rw_str){text, (int32_t)n}, RW_POINT_OF_OPTION, now_ms, &t) !=
+        RW_TYPED_CLEAR)
         return false;
     if (t.length_ms == HOUR_MS && text[n] == ':' && text[n + 1] &&
         strlen(text + n) <= strlen(":99"))

@@ -12,6 +12,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "cli/suggest.h"
+#include "base/typed_time.h"
 #include "base/units.h"
 
 #define NAME_WORDS_MAX 3
@@ -239,6 +240,7 @@ static void wrong_option(struct parse *p, const char *name, int n)
 static void take_value(struct parse *p, const struct rw_option *o, const char *text)
 {
     struct rw_cli_value v = {.option = o, .text = text};
+    enum rw_typed reading;
     const char *said = text ? text : ""; /* what takes a value has one; an optimiser can not know */
     switch (o->kind) {
     case RW_OPT_INT:
@@ -246,8 +248,10 @@ static void take_value(struct parse *p, const struct rw_option *o, const char *t
             wrong(p, NULL, "--%s needs a whole number, not \"%s\"", o->name, said);
         break;
     case RW_OPT_DURATION:
-        v.reading = rw_typed_span(rw_str(text), RW_SPAN_MS, &v.number);
-        if (v.reading == RW_TYPED_UNREADABLE)
+        reading = rw_typed_span(rw_str(text), RW_SPAN_MS, &v.number);
+        if (rw_typed_is_doubtful(reading))
+            wrong(p, NULL, "--%s %s: " RW_TYPED_WARNING, o->name, said);
+        else if (reading == RW_TYPED_UNREADABLE)
             wrong(p, "for example 500ms, 30s, 5m, 12h, 7d", "--%s needs a duration, not \"%s\"",
                   o->name, said);
         break;

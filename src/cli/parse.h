@@ -6,7 +6,6 @@
  */
 #pragma once
 
-#include "base/typed_time.h"
 #include "cli/command.h"
 
 enum rw_parse_outcome {
@@ -21,9 +20,8 @@ enum rw_parse_outcome {
 
 struct rw_cli_value {
     const struct rw_option *option;
-    const char *text;      /* NULL for flags */
-    int64_t number;        /* INT, DURATION (ms), BYTES */
-    enum rw_typed reading; /* DURATION */
+    const char *text; /* NULL for flags */
+    int64_t number;   /* INT, DURATION (ms), BYTES */
 };
 
 struct rw_parsed {

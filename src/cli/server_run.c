@@ -18,7 +18,6 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/version.h"
-#include "config/alone.h"
 #include "config/memory.h"
 #include "config/threads.h"
 #include "broker/data_check.h"
@@ -76,7 +75,7 @@ const struct rw_option rw_server_options[] = {
     {"data", 'd', RW_OPT_STRING, "DIR", "the data directory (sets log.dirs)", "dir"},
     {"check-config", 0, RW_OPT_FLAG, NULL,
      "check the settings and the data, print each value and its source, then exit", NULL},
-    {"strict", 0, RW_OPT_FLAG, NULL, "unknown keys are errors, as with --check-config", NULL},
+    {"strict", 0, RW_OPT_FLAG, NULL, "no effect: a misspelled key is always an error", NULL},
     {"log-format", 0, RW_OPT_STRING, "FORMAT", "text, logfmt or json", "text|logfmt|json"},
     {"log-level", 0, RW_OPT_STRING, "LEVEL",
      "trace, debug, info, warn or error; or per logger: conn=debug,info", NULL},
@@ -115,7 +114,6 @@ static int load(const struct running *r, struct rw_config **ret_config, struct r
 {
     const char *file = rw_cli_operand_count(r->cli) ? rw_cli_operand(r->cli, 0)
                                                     : rw_cli_string(r->cli, "config", NULL);
-    bool strict = rw_cli_has(r->cli, "check-config") || rw_cli_has(r->cli, "strict");
     struct rw_config *config;
     int code = rw_config_new(r->profile, &config);
     if (code)
@@ -137,7 +135,7 @@ static int load(const struct running *r, struct rw_config **ret_config, struct r
         code = set_option(r, config, "log-format", "rollway.diag.format", err);
     if (!code)
         code = set_option(r, config, "log-level", "rollway.diag.level", err);
-    return code ? code : rw_config_finish(config, strict, err);
+    return code ? code : rw_config_finish(config, err);
 }
 
 /* A key that is read at the start only has another value now: say so. */
@@ -256,8 +254,6 @@ static int check_config(struct running *r)
     rw_config_print(r->config, rw_cli_json(r->cli), rw_cli_out(r->cli));
     for (size_t i = 0; i < rw_config_notices(r->config); i++)
         rw_cli_note(r->cli, "%s", rw_config_notice(r->config, i));
-    if (rw_config_is_alone_by_mistake(r->config))
-        rw_cli_note(r->cli, RW_ALONE_TEXT);
     return RW_EXIT_OK;
 }
 
@@ -297,8 +293,6 @@ static int open_diag(struct running *r, struct rw_err *err)
     r->env.diag = r->diag;
     for (size_t i = 0; i < rw_config_notices(r->config); i++)
         rw_diag(r->diag, RW_WARN, "config", rw_config_notice(r->config, i));
-    if (rw_config_is_alone_by_mistake(r->config))
-        rw_diag(r->diag, RW_WARN, "config", RW_ALONE_TEXT);
     return RW_OK;
 }
 

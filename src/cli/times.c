@@ -21,10 +21,8 @@ int rw_cli_time(struct rw_cli *cli, const char *option, enum rw_point_use use, i
     if (reading == RW_TYPED_UNREADABLE)
         return rw_cli_usage(cli, "--%s must be a time such as 2026-11-22T10:00 or -48h, not '%s'",
                             option, text);
-    if (reading == RW_TYPED_LIKELY_MONTHS)
+    if (rw_typed_is_doubtful(reading))
         return rw_cli_usage(cli, "--%s %s: " RW_TYPED_WARNING, option, text);
-    if (reading == RW_TYPED_DOUBTFUL)
-        rw_cli_warn_of_months(option, text);
     *ms = point.ms;
     return RW_EXIT_OK;
 }

@@ -184,6 +184,25 @@ static void choose_session(struct rw_config *c)
                                                                   : SESSION_MIN_MS;
 }
 
+/* Brokers with such settings would each be a cluster of its own. A single Apache Kafka must lower
+ * the offsets' replication factor from 3, and seldom has an id above 1 or several ZooKeepers. */
+static int refuse_zookeeper_cluster(const struct rw_config *c, struct rw_err *ret_err)
+{
+    const struct rw_broker_config *b = &c->broker;
+    const char *connect = rw_config_text(c, "zookeeper.connect");
+    if (!connect || !*connect || b->is_clustered)
+        return RW_OK;
+    if (b->node_id <= 1 && !strchr(connect, ',') &&
+        strcmp(rw_config_text(c, "offsets.topic.replication.factor"), "1") == 0 &&
+        (!rw_config_is_set(c, "default.replication.factor") || b->default_replication_factor == 1))
+        return RW_OK;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "these settings are for several brokers, which cannot find each other by "
+                      "zookeeper.connect. For a cluster, set process.roles and "
+                      "controller.quorum.voters on each; for a single broker, remove "
+                      "zookeeper.connect");
+}
+
 int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
 {
     struct rw_broker_config *b = &c->broker;
@@ -203,7 +222,9 @@ int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
                        "one of several controllers needs a listener of "
                        "controller.listener.names, by which the others reach it"),
             ret_err);
-    rc = rw_config_mistaken(c, check_peer_protocol(c, ret_err), ret_err);
+    rc = rw_config_mistaken(c, refuse_zookeeper_cluster(c, ret_err), ret_err);
+    if (rc == RW_OK)
+        rc = rw_config_mistaken(c, check_peer_protocol(c, ret_err), ret_err);
     if (rc == RW_OK && b->is_clustered && b->is_broker)
         rc = rw_config_mistaken(c, choose_peer_listener(c, ret_err), ret_err);
     for (size_t i = 0; i < b->n_listeners; i++)

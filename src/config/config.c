@@ -11,8 +11,6 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "base/trim.h"
-#include "base/typed_time.h"
 #include "config/config_private.h"
 #include "meta/decide.h"
 
@@ -42,7 +40,6 @@ void rw_config_free(struct rw_config *c)
         return;
     rw_arena_deinit(&c->arena);
     rw_free(c->notices.items);
-    rw_free(c->unknown.items);
     rw_free(c->unreplaced.items);
     rw_free(c->mistakes.items);
     rw_free(c->slots);
@@ -105,38 +102,14 @@ int rw_config_mistaken(struct rw_config *c, int code, struct rw_err *err)
     return RW_OK;
 }
 
-static int note_idle(struct rw_config *c, struct rw_str name, const char *instead,
-                     const char *origin)
+int rw_config_note_idle(struct rw_config *c, struct rw_str name, const char *instead,
+                        const char *origin)
 {
     return add_text(&c->notices,
                     rw_arena_printf(&c->arena,
                                     "%s: %.*s is accepted for compatibility and has no effect%s%s",
                                     origin, (int)name.n, name.p, instead ? "; use " : "",
                                     instead ? instead : ""));
-}
-
-/* Plugins have keys of several words, and none in these families. */
-static bool may_be_plugins(struct rw_str name)
-{
-    static const char *const others[] = {"rollway.", "listener.name."};
-    for (size_t i = 0; i < RW_COUNT(others); i++)
-        if (name.n >= (int32_t)strlen(others[i]) &&
-            memcmp(name.p, others[i], strlen(others[i])) == 0)
-            return false;
-    return name.n > 0 && memchr(name.p, '.', (size_t)name.n);
-}
-
-int rw_config_note_unknown(struct rw_config *c, struct rw_str name, const char *origin, bool ours)
-{
-    if (rw_config_of_listener(name) || rw_config_is_plugins(name))
-        return note_idle(c, name, NULL, origin);
-    const char *near = rw_config_nearest(RW_SCOPE_BROKER, name);
-    const char *text = rw_arena_printf(&c->arena, "%s: unknown configuration key '%.*s'%s%s%s",
-                                       origin, (int)name.n, name.p, near ? "; did you mean '" : "",
-                                       near ? near : "", near ? "'?" : "");
-    int rc = add_text(&c->notices, text);
-    bool is_mistake = ours && (near || !may_be_plugins(name));
-    return rc || !is_mistake ? rc : add_text(&c->unknown, text);
 }
 
 /* "${env:X}" of Kafka's config providers, "{{ x }}" and "$(x)" of templates. Within a password
@@ -175,26 +148,13 @@ const struct rw_config_key *rw_config_key_of(struct rw_str name)
     return key && key->flags & RW_CONFIG_PER_LISTENER ? key : NULL;
 }
 
-static int note_doubtful_span(struct rw_config *c, const struct rw_config_key *key,
-                              struct rw_str value, const char *origin)
-{
-    struct rw_str span = rw_trim(value, " \t\r\n");
-    int64_t ms;
-    const bool is_span = key->unit == RW_UNIT_MS || rw_text_skip(&span, "time:");
-    if (!is_span || !rw_typed_is_doubtful(rw_typed_span(span, RW_SPAN_MS, &ms)))
-        return RW_OK;
-    return rw_config_note(
-        c, rw_arena_printf(&c->arena, "%s: %s: " RW_TYPED_WARNING, origin, key->name));
-}
-
 int rw_config_take(struct rw_config *c, struct rw_str name, struct rw_str value, const char *origin,
                    bool is_resolved, struct rw_err *ret_err)
 {
     size_t n_keys;
     const struct rw_config_key *key = rw_config_key_of(name);
     struct rw_config_slot *slot = &c->slots[key - rw_config_table(&n_keys)];
-    if (key->flags & RW_CONFIG_COMPAT ? note_idle(c, name, key->instead, origin)
-                                      : note_doubtful_span(c, key, value, origin))
+    if (key->flags & RW_CONFIG_COMPAT && rw_config_note_idle(c, name, key->instead, origin))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     bool template = !is_resolved && has_placeholder(key, value);
     if (template && key->flags & RW_CONFIG_COMPAT && !rw_config_is_protection(key->name))
@@ -230,7 +190,7 @@ int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str valu
     if (!is_providers && !rw_config_key_of(name))
         return rw_config_keep_stray(c, name, value, at, NULL)
                    ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory")
-                   : rw_config_note_unknown(c, name, at, true);
+                   : rw_config_judge_unknown(c, name, at, ret_err);
     rw_config_drop_raw(c, name);
     if (is_providers || (c->vfs && value.n > 1 && memmem(value.p, (size_t)value.n, "${", 2)))
         return rw_config_keep_raw(c, name, value, at)
@@ -474,18 +434,9 @@ static int check_topics(struct rw_config *c, struct rw_err *ret_err)
     return rc || !c->broker.has_syslog ? rc : check_topic(c, "rollway.syslog.topic", ret_err);
 }
 
-int rw_config_resolve_values(struct rw_config *c, bool strict, struct rw_err *ret_err)
+int rw_config_finish(struct rw_config *c, struct rw_err *ret_err)
 {
     int rc = rw_config_resolve(c, ret_err);
-    for (size_t i = 0; strict && i < c->unknown.n && rc == RW_OK; i++)
-        rc = rw_config_mistaken(c, rw_err_set(ret_err, RW_E_INVAL, "%s", c->unknown.items[i]),
-                                ret_err);
-    return rc;
-}
-
-int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
-{
-    int rc = rw_config_resolve_values(c, strict, ret_err);
     if (rc)
         return rc;
     rw_config_fill(c);

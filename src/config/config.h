@@ -357,9 +357,9 @@ RW_MUST int rw_config_set(struct rw_config *c, const char *assignment, struct rw
 void rw_config_collect(struct rw_config *c);
 /* In place of rw_config_finish(), for a command that wants single values of a broker's file, which
  * the broker's start may complete: only rw_config_value() works afterwards. */
-RW_MUST int rw_config_resolve_values(struct rw_config *c, bool strict, struct rw_err *ret_err);
-/* Rules between keys; fills the typed struct. strict: misspelt keys are RW_E_INVAL. */
-RW_MUST int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err);
+RW_MUST int rw_config_resolve(struct rw_config *c, struct rw_err *ret_err);
+/* Rules between keys; fills the typed struct. */
+RW_MUST int rw_config_finish(struct rw_config *c, struct rw_err *ret_err);
 
 /* A finished configuration with what was set while the brokers ran on top: for all of them, and for
  * this one. Pairs are canonical, of dynamic keys; those that this version does not know are left

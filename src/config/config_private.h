@@ -30,7 +30,6 @@ struct rw_config {
     struct rw_vfs *vfs;
     char *const *environment;
     struct rw_texts notices;
-    struct rw_texts unknown; /* those of misspelt keys: fatal when strict */
     struct rw_texts
         unreplaced; /* placeholders in keys of TLS and SASL: fatal where those are used */
     bool collects;  /* mistakes, instead of ending with the first */
@@ -45,11 +44,17 @@ struct rw_config {
 RW_MUST int rw_config_mistaken(struct rw_config *c, int code, struct rw_err *err);
 /* One more notice; `text` lives as long as c. RW_E_NOMEM. */
 RW_MUST int rw_config_note(struct rw_config *c, const char *text);
-/* A key that nobody knows, from `origin`, which lives as long as c. When it looks like one that is
- * known, and was meant for us, it is a mistake to whoever is strict; else it may be a plugin's, as
- * in Kafka. RW_E_NOMEM. */
-RW_MUST int rw_config_note_unknown(struct rw_config *c, struct rw_str name, const char *origin,
-                                   bool ours);
+/* The key has no effect. `instead` may be NULL. RW_E_NOMEM. */
+RW_MUST int rw_config_note_idle(struct rw_config *c, struct rw_str name, const char *instead,
+                                const char *origin);
+/* A key that the table lacks is a mistake or a notice. (unknown_keys.c) */
+RW_MUST int rw_config_judge_unknown(struct rw_config *c, struct rw_str name, const char *origin,
+                                    struct rw_err *ret_err);
+/* The same for an environment variable, which need not be meant as a key. `own_name` is `name`
+ * behind "rollway.", if it may mean that. */
+RW_MUST int rw_config_judge_variable(struct rw_config *c, struct rw_str name,
+                                     struct rw_str own_name, const char *origin,
+                                     struct rw_err *ret_err);
 /* Rules between keys. */
 RW_MUST int rw_config_cross_check(struct rw_config *c, struct rw_err *ret_err);
 /* Fills the typed struct from the values. */
@@ -93,8 +98,6 @@ RW_MUST int rw_config_check_dynamic_protections(struct rw_config *c, const struc
  * start. RW_E_NOMEM. */
 RW_MUST int rw_config_keep_stray(struct rw_config *c, struct rw_str name, struct rw_str value,
                                  const char *origin, const char *without);
-/* value.c: `name` differs from the key in one or two letters. */
-bool rw_config_is_slip_for(struct rw_str name, const char *key);
 /* images.c: the first before the variables that name keys, the second after them. */
 RW_MUST int rw_config_load_image(struct rw_config *c, char *const *environment,
                                  struct rw_err *ret_err);
@@ -120,6 +123,5 @@ bool rw_config_is_providers(struct rw_str name);
 RW_MUST int rw_config_keep_raw(struct rw_config *c, struct rw_str name, struct rw_str value,
                                const char *origin);
 void rw_config_drop_raw(struct rw_config *c, struct rw_str name);
-RW_MUST int rw_config_resolve(struct rw_config *c, struct rw_err *ret_err);
 /* Adds the notices of warnings.c. RW_E_NOMEM. */
 RW_MUST int rw_config_warn(struct rw_config *c);

@@ -106,35 +106,9 @@ static const char *lack_of(const struct rw_config *c, struct rw_str name, const 
 
 /* ---- keys that nobody knows ---- */
 
-static const char misspelt[] = "this key is misspelt";
-
-/* The slip may also be in "listener.name.NAME.", or the name may be missing. */
-static bool is_misspelt_demand(struct rw_str name)
-{
-    if (name.n < 8 || strncasecmp(name.p, "listener", 8) != 0 || rw_config_of_listener(name))
-        return false;
-    while (name.n > 0 && !rw_config_is_slip_for(name, "ssl.client.auth"))
-        (void)rw_text_cut(&name, '.');
-    return name.n > 0;
-}
-
-static bool is_misspelt_guard(struct rw_str name)
-{
-    static const char *const guards[] = {"authorizer.class.name",     "ssl.client.auth",
-                                         "rollway.http.search.token", "rollway.http.ingest.token",
-                                         "rollway.http.rpc.token",    "rollway.http.rpc.read.only",
-                                         "rollway.http.schemas.token"};
-    for (size_t i = 0; i < RW_COUNT(guards); i++)
-        if (rw_config_is_slip_for(name, guards[i]))
-            return true;
-    return is_misspelt_demand(name);
-}
-
 int rw_config_keep_stray(struct rw_config *c, struct rw_str name, struct rw_str value,
                          const char *origin, const char *without)
 {
-    if (!without && is_misspelt_guard(name))
-        without = misspelt;
     if (!without && !rw_config_of_listener(name))
         return RW_OK;
     struct rw_config_stray *s = rw_arena_alloc(&c->arena, sizeof(*s));
@@ -180,10 +154,8 @@ static const char *lack_of_demand(const struct rw_config *c, const struct rw_lis
 /* ---- the checks ---- */
 
 /* Where the protection can be had, the advice must not lead to a broker without it. */
-static const char *advice_for(const char *name, const char *without)
+static const char *advice_for(const char *name)
 {
-    if (without == misspelt)
-        return "Correct its name";
     if (strcmp(name, "authorizer.class.name") == 0)
         return "Set it to " RW_STANDARD_AUTHORIZER
                ", and add the ACLs anew with `rollway acl`: those in ZooKeeper are not read";
@@ -204,7 +176,7 @@ static int refuse(struct rw_config *c, const char *origin, const char *name, con
         c,
         rw_err_set(ret_err, RW_E_INVAL,
                    "%s: %s asks for a protection that would have no effect: %s. %s", origin, name,
-                   without, advice_for(name, without)),
+                   without, advice_for(name)),
         ret_err);
 }
 

@@ -180,15 +180,11 @@ static int assign_variable(struct rw_config *c, const char *variable, const char
     const struct rw_str value = rw_str(equals + 1);
     if (origin && is_known)
         return rw_config_assign(c, rw_str(name), value, origin, ret_err);
-    int rc = origin ? RW_OK : RW_E_NOMEM;
-    if (rc == RW_OK && is_ours)
-        rc = rw_config_keep_stray(c, rw_str(starts_with(plain, "http.") ? own : plain), value,
-                                  origin, NULL);
-    /* KAFKA_HEAP_OPTS and others configure programs, not the broker: only what looks like a
-     * misspelt key is worth a notice. */
-    if (rc == RW_OK && rw_config_nearest(RW_SCOPE_BROKER, rw_str(name)))
-        rc = rw_config_note_unknown(c, rw_arena_str(&c->arena, name), origin, is_ours);
-    return rc ? rw_err_set(ret_err, rc, "out of memory") : RW_OK;
+    if (!origin)
+        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    if (starts_with(prefix, "KAFKA_CFG_") || (is_ours && starts_with(plain, "listener.name.")))
+        return rw_config_judge_unknown(c, rw_str(name), origin, ret_err);
+    return rw_config_judge_variable(c, rw_str(name), rw_str(is_ours ? own : name), origin, ret_err);
 }
 
 int rw_config_load_env(struct rw_config *c, char *const *environment, struct rw_err *ret_err)

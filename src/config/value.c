@@ -158,6 +158,13 @@ static int canonical_text(const struct rw_config_key *key, struct rw_str v, stru
     return RW_OK;
 }
 
+static bool may_mean_months(const struct rw_config_key *key, struct rw_str v)
+{
+    int64_t ms;
+    const bool is_span = key->unit == RW_UNIT_MS || (key->check && rw_text_skip(&v, "time:"));
+    return is_span && rw_typed_is_doubtful(rw_typed_span(v, RW_SPAN_MS, &ms));
+}
+
 int rw_config_canonical(const struct rw_config_key *key, struct rw_str value, struct rw_buf *out,
                         struct rw_err *ret_err)
 {
@@ -166,6 +173,8 @@ int rw_config_canonical(const struct rw_config_key *key, struct rw_str value, st
     struct rw_str v = key->type == RW_CONFIG_PASSWORD ? value : rw_trim(value, BLANKS);
     size_t from = out->n;
     int rc = RW_OK;
+    if (may_mean_months(key, v))
+        return bad(key, v, ret_err, "a duration without M: " RW_TYPED_WARNING);
     switch (key->type) {
     case RW_CONFIG_INT:
     case RW_CONFIG_SHORT:
@@ -218,11 +227,6 @@ int64_t rw_config_usable(const struct rw_config_key *key, int64_t number)
                    : number > usable[i].most ? usable[i].most
                                              : number;
     return number;
-}
-
-bool rw_config_is_slip_for(struct rw_str name, const char *key)
-{
-    return name.n > 0 && rw_edit_distance(name, rw_str(key)) < 3;
 }
 
 struct near {

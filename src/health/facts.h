@@ -5,7 +5,6 @@
 #include "wire/messages.h"
 
 /* These travel with the troubles in DescribeCluster, but are only warnings: it may be meant so. */
-#define RW_CAUSE_ALONE      "broker_alone"
 #define RW_CAUSE_OPEN_PORTS "open_ports"
 /* So is alerts_undelivered with this text. Released nodes send it too, so it must not change. */
 #define RW_NO_RECEIVER_TEXT "alerts go nowhere: set rollway.alerts.alertmanager.urls"

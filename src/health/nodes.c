@@ -47,9 +47,8 @@ static void warn_of_open_ports(struct rw_judging *j, const char *role, int32_t n
 
 static bool is_warning(const struct rw_describe_cluster_response_trouble *t)
 {
-    return rw_str_is(t->cause, RW_CAUSE_ALONE) ||
-           (rw_str_is(t->cause, "alerts_undelivered") && t->text.n > 0 &&
-            memmem(t->text.p, (size_t)t->text.n, RW_NO_RECEIVER_TEXT, strlen(RW_NO_RECEIVER_TEXT)));
+    return rw_str_is(t->cause, "alerts_undelivered") && t->text.n > 0 &&
+           memmem(t->text.p, (size_t)t->text.n, RW_NO_RECEIVER_TEXT, strlen(RW_NO_RECEIVER_TEXT));
 }
 
 static void judge_trouble(struct rw_judging *j, const char *role,

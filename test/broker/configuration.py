@@ -45,7 +45,8 @@ def settings_of(b, *which):
 IDLE = """
 inter.broker.protocol.version=3.9
 log.message.format.version=3.0
-zookeeper.connect=localhost:2181/kafka
+zookeeper.connection.timeout.ms=100
+
 zookeeper.ssl.keystore.password=secret
 port=9092
 group.coordinator.threads=4
@@ -90,6 +91,18 @@ def _():
             and "did you mean '%s'" % right in said
         ), said
     same(2, check("listener.name.plaintext.max.connectionz=5")[0])
+    started = try_rollway("server", "--config", write("log.retention.hour=8760"), "-d", here("new"))
+    assert started.returncode == 2 and "log.retention.hours" in started.stderr, started.stderr
+
+
+@scenario("the settings of a cluster with ZooKeeper are refused, and those of one broker are not")
+def _():
+    single = "zookeeper.connect=zk:2181\noffsets.topic.replication.factor=1\n"
+    same(0, check(single)[0])
+    for line in ("broker.id=2", "offsets.topic.replication.factor=3", "zookeeper.connect=a:1,b:1",
+                 "default.replication.factor=2"):
+        status, _, said = check(single + line)
+        assert status == 2 and "controller.quorum.voters" in said, (line, said)
 
 
 @scenario("files from other systems: byte order mark, line ends of Windows, continued lines, "
@@ -139,24 +152,24 @@ def _():
 def _():
     status, out, said = check(
         "",
-        KAFKA_CFG_NODE_ID="3",
+        KAFKA_CFG_NODE_ID="0",
         KAFKA_NUM_PARTITIONS="4",
         KAFKA_CFG_NUM_PARTITIONS="5",
         KAFKA_PORT="tcp://10.0.0.1:9092",
         KAFKA_HEAP_OPTS="-Xmx1G",
         KAFKA_BROKER_URL="a:9092",
         KAFKA_CFG_LISTENERS="PLAINTEXT://:9092,CONTROLLER://:9093",
-        KAFKA_LOG_DIRZ="/x",
+        KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR="1",
         KAFKA_CFG_CONTROLLER_LISTENER_NAMES="CONTROLLER",
         KAFKA_ZOOKEEPER_CONNECT="zoo:2181",
     )
     same(0, status, said)
     for line in (
-        "node.id=3  # environment KAFKA_CFG_NODE_ID",
+        "node.id=0  # environment KAFKA_CFG_NODE_ID",
         "num.partitions=5  # environment KAFKA_CFG_NUM_PARTITIONS",
     ):
         assert line in out, out
-    assert "did you mean 'log.dirs'" in said and "HEAP" not in said, said
+    assert "did you mean 'broker.id'" in said and "HEAP" not in said, said
     status, _, said = check("", ROLLWAY_LOG_DIRZ="/x")
     same(2, status)
 
@@ -184,7 +197,7 @@ def _():
     for line, advice in (
         (zookeepers, "Set it to org.apache.kafka.metadata.authorizer.StandardAuthorizer, and add"),
         (zookeepers, "those in ZooKeeper are not read"),
-        ("authoriser.class.name=a.B", "Correct its name"),
+        ("authoriser.class.name=a.B", "did you mean 'authorizer.class.name'"),
     ):
         status, _, said = check(line)
         assert status == 2 and advice in said, said
@@ -243,7 +256,7 @@ def _():
         status, _, said = check(text)
         same(0, status, said)
     for variables, words in (
-        ({"ROLLWAY_HTTP_RPC_TOKN": "x"}, "misspelt"),
+        ({"ROLLWAY_HTTP_RPC_TOKN": "x"}, "did you mean"),
         ({"KAFKA_LISTENER_NAME_PLAINTEXT_MAX_CONNECTIONS": "0"}, "max.connections"),
         ({"KAFKA_OPTS": "-Xmx1G -Dcom.sun.net.ssl.checkRevocation=true"}, "revoked"),
     ):

@@ -175,7 +175,9 @@ assert d[0]["configs"]["cleanup.policy"]["value"] == "delete"'
         [ "$status" -eq 2 ]
         [[ "$output" == *--json* ]]
     done
-    [[ "$("$R" topic alter t1 -s retention.ms=6M 2>&1)" == *"minutes, not months"* ]]
+    run "$R" topic alter t1 -s retention.ms=6M
+    [ "$status" -eq 2 ]
+    [[ "$output" == *"minutes, not months"* ]]
     "$R" topic alter t1 -s retention.ms=1h
     "$R" topic describe t1 -c --plain | grep -q $'^retention.ms\t3600000\t'
     "$R" topic alter t1 -d retention.ms

@@ -48,7 +48,7 @@ WARNING = "M is minutes, not months"
 REFUSAL = re.compile("needs a duration|not a valid offset|(is|is not|must be) a (time|duration)|"
                      "expected a (time|step|duration)|months are not|a duration is expected|"
                      "a time up to|how often|time:DURATION|block with a time|queues will ignore|"
-                     r"(?<!warning: )--(at|time) 3M")
+                     r"(rollway: |\"message\":\")\S+[ =]3M: M is minutes")
 REFUSED, TAKEN = "refused", "taken"  # the latter where nothing shows the value
 LOKI, LINES = "/loki/api/v1/", '{topic="t"}'
 RULE = {"alert": "Always", "expr": "vector(1)"}
@@ -231,7 +231,7 @@ def _():
         b.rollway("cluster", "promote", "--yes", "--idle", "0")
         mirror.ends()
     for name, line in OPTIONS_OF_SPANS.items():
-        check(name, command(b, line), SPANS)
+        check(name, command(b, line), SPANS, refuses_months=not re.search("keep|rotate|step", name))
 
 
 @scenario("so do parameters and queries")
@@ -292,9 +292,11 @@ def _():
     b = Web()
     b.create("t")
     check("retention.ms", command(b, "topic alter t -s retention.ms={}",
-                                  lambda _: int(b.configs("t")["retention.ms"])), SPANS)
+                                  lambda _: int(b.configs("t")["retention.ms"])), SPANS,
+          refuses_months=True)
     check("log.retention.ms", command(b, "server --check-config -d data -s log.retention.ms={}",
-                                      number(r"log.retention.ms\W+(\d+)")), SPANS)
+                                      number(r"log.retention.ms\W+(\d+)")), SPANS,
+          refuses_months=True)
 
     # A key whose range does not hold the span has read it when it says so.
     of_brokers = rollway("__config", "markdown").split("## Keys of topics")[0]
@@ -303,7 +305,8 @@ def _():
     for text, ms in SPANS.items():
         settings = (f"--set={key}={text}" for key in keys)
         said = try_rollway("server", "--check-config", "-d", "data", *settings).stderr
-        same([] if ms else keys, re.findall(r"for (\S+): expected a duration", said), said)
+        same([] if ms and text != "3M" else keys,
+             re.findall(r"for (\S+): expected a duration", said), said)
 
     def file(content, line):
         def place(text):

@@ -8,7 +8,6 @@
 #include "broker/api/ask_controllers.h"
 #include "broker/authorization/needs.h"
 #include "broker/authentication/open_ports.h"
-#include "config/alone.h"
 #include "broker/health/words.h"
 #include "broker/metadata/checklist.h"
 #include "broker/metadata/weak_settings.h"
@@ -60,14 +59,6 @@ static void add_open_ports(struct rw_request *req)
                                 rw_str(text)},
                  1);
     rw_buf_deinit(&ports);
-}
-
-static void add_if_alone(struct rw_request *req)
-{
-    const trouble_out row = {rw_api_config(req)->node_id, RW_STR_LIT(RW_CAUSE_ALONE),
-                             RW_STR_LIT(RW_ALONE_TEXT)};
-    if (rw_config_is_alone_by_mistake(req->shard->broker->config))
-        add_rows(req, &row, 1);
 }
 
 /* ---- warnings; a command takes every trouble that it does not know for a problem ---- */
@@ -166,7 +157,6 @@ void rw_api_answer_with_troubles(struct rw_request *req)
     out->troubles_error_code = RW_KERR_NONE;
     add_own_troubles(req);
     add_open_ports(req);
-    add_if_alone(req);
     add_own_warnings(req);
     add_weak_defaults(req);
     add_checklist(req);

@@ -13,18 +13,14 @@ struct change_list {
     int32_t n;
 };
 
-/* option NULL: an operand. */
 static int add_change(struct rw_cli *cli, struct rw_arena *arena, const char *text,
-                      const char *option, enum rw_setting_operation op, struct change_list *list)
+                      enum rw_setting_operation op, struct change_list *list)
 {
     struct rw_setting_change *c = &list->at[list->n++];
     char *value = rw_arena_alloc(arena, 32);
     *c = (struct rw_setting_change){.key = rw_str(text), .value = RW_STR_NULL, .operation = op};
-    if (op == RW_SETTING_DELETE || rw_config_split(text, &c->key, &c->value, value))
-        return RW_EXIT_OK;
-    if (!option)
-        return rw_cli_usage(cli, "a change must have the form key=value, not \"%s\"", text);
-    return rw_cli_usage(cli, "--%s must have the form key=value, not \"%s\"", option, text);
+    return op == RW_SETTING_DELETE ? RW_EXIT_OK
+                                   : rw_config_split(cli, text, &c->key, &c->value, value);
 }
 
 static const struct {
@@ -49,12 +45,11 @@ static int read_changes(struct rw_cli *cli, struct rw_arena *arena, const struct
             cli, "nothing to change: specify key=value, --delete, --append or --subtract");
     list->at = rw_arena_array(arena, (size_t)total * (size_t)what->n_names, sizeof(*list->at));
     for (int k = 0; k < what->n_sets && rc == RW_EXIT_OK; k++)
-        rc = add_change(cli, arena, rw_cli_operand(cli, what->first_set + k), NULL, RW_SETTING_SET,
-                        list);
+        rc = add_change(cli, arena, rw_cli_operand(cli, what->first_set + k), RW_SETTING_SET, list);
     for (size_t i = 0; i < n_changes; i++)
         for (int k = 0; k < rw_cli_count(cli, changes[i].option) && rc == RW_EXIT_OK; k++)
-            rc = add_change(cli, arena, rw_cli_list(cli, changes[i].option, k), changes[i].option,
-                            changes[i].op, list);
+            rc =
+                add_change(cli, arena, rw_cli_list(cli, changes[i].option, k), changes[i].op, list);
     for (list->n = 0; list->n < total * what->n_names; list->n++) {
         list->at[list->n] = list->at[list->n % total];
         list->at[list->n].of = (struct rw_resource){what->type, what->names[list->n / total]};

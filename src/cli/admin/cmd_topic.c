@@ -15,9 +15,10 @@ static int fill_configs(struct rw_cli *cli, struct rw_arena *arena, struct rw_to
     for (int i = 0; i < n; i++) {
         char *value = rw_arena_alloc(arena, 32);
         struct rw_pair *c = &t->settings[t->n_settings++];
-        if (!rw_config_split(rw_cli_list(cli, "config", i), &c->name, &c->value, value))
-            return rw_cli_usage(cli, "a setting must have the form key=value, not \"%s\"",
-                                rw_cli_list(cli, "config", i));
+        const int exit_code =
+            rw_config_split(cli, rw_cli_list(cli, "config", i), &c->name, &c->value, value);
+        if (exit_code)
+            return exit_code;
     }
     if (rw_cli_has(cli, "compact"))
         t->settings[t->n_settings++] =

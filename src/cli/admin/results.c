@@ -81,25 +81,25 @@ static bool ends_with(struct rw_str s, const char *end)
     return s.n >= n && memcmp(s.p + s.n - n, end, (size_t)n) == 0;
 }
 
-bool rw_config_split(const char *text, struct rw_str *ret_name, struct rw_str *ret_value,
-                     char value_buf[32])
+int rw_config_split(struct rw_cli *cli, const char *text, struct rw_str *ret_name,
+                    struct rw_str *ret_value, char value_buf[32])
 {
     const char *equals = strchr(text, '=');
     int64_t v;
     if (!equals || equals == text)
-        return false;
+        return rw_cli_usage(cli, "a setting must have the form key=value, not \"%s\"", text);
     *ret_name = (struct rw_str){text, (int32_t)(equals - text)};
     *ret_value = rw_str(equals + 1);
     const enum rw_typed span = ends_with(*ret_name, ".ms")
                                    ? rw_typed_span(*ret_value, RW_SPAN_MS, &v)
                                    : RW_TYPED_UNREADABLE;
-    bool number = span != RW_TYPED_UNREADABLE ||
+    bool number = span == RW_TYPED_CLEAR ||
                   (ends_with(*ret_name, "bytes") && rw_units_parse_bytes(rw_str(equals + 1), &v));
     if (rw_typed_is_doubtful(span))
-        fprintf(stderr, "warning: %s: " RW_TYPED_WARNING "\n", text);
+        return rw_cli_usage(cli, "%s: " RW_TYPED_WARNING, text);
     if (number) {
         snprintf(value_buf, 32, "%" PRId64, v);
         *ret_value = rw_str(value_buf);
     }
-    return true;
+    return RW_EXIT_OK;
 }

@@ -26,7 +26,7 @@ int rw_results_of_request(struct rw_cli_client *client, int32_t node,
                           struct rw_admin_request request, const char *kind, const char *done);
 
 /* "retention.ms=7d" is sent as 604800000 and "segment.bytes=1GiB" as 1073741824: units are for
- * people. Splits at the first '='; false when there is none. value_buf must live as long as
+ * people. Splits at the first '=', and returns an exit code. value_buf must live as long as
  * *ret_value. */
-bool rw_config_split(const char *text, struct rw_str *ret_name, struct rw_str *ret_value,
-                     char value_buf[32]);
+int rw_config_split(struct rw_cli *cli, const char *text, struct rw_str *ret_name,
+                    struct rw_str *ret_value, char value_buf[32]);

@@ -75,7 +75,7 @@ static int load_config(struct rw_cli *cli, const char *file, bool needs_name,
     for (int i = 0; !rc && i < rw_cli_count(cli, "set"); i++)
         rc = take_set(c, rw_cli_list(cli, "set", i), &err);
     if (!rc)
-        rc = rw_config_resolve_values(c, true, &err);
+        rc = rw_config_resolve(c, &err);
     if (!rc && needs_name && !setting(c, "rollway.cold.bucket"))
         rc = rw_err_set(&err, RW_E_INVAL,
                         "rollway.cold.bucket is not set: give the broker's file with --config, or "

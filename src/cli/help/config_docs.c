@@ -246,8 +246,8 @@ void rw_config_man(struct rw_buf *out)
         "properties: KEY=VALUE, *#* begins a comment, a backslash at the end of a line continues "
         "it. Environment variables (ROLLWAY\\_NODE\\_ID is node.id) and *\\-\\-set* override the "
         "file. Times are written 500ms, 30s, 7d, 1h30m or in milliseconds, sizes 64KiB, 1GiB or "
-        "in bytes. A misspelt key is a warning; with *\\-\\-strict* and *\\-\\-check-config* an "
-        "error.\n\n# KEYS OF THE BROKER\n\nThose marked Live can be changed while brokers run: "
+        "in bytes. A misspelled key is an error.\n\n# KEYS OF THE BROKER\n\nThose marked Live can "
+        "be changed while brokers run: "
         "*rollway "
         "cluster config set*.\n\n");
     keys_by_subject(out, RW_SCOPE_BROKER, layout);

@@ -20,7 +20,7 @@ static struct rw_config *make(enum rw_config_profile profile)
 static void finish(struct rw_config *c)
 {
     struct rw_err err = {0};
-    if (rw_config_finish(c, false, &err))
+    if (rw_config_finish(c, &err))
         fail_msg("%s", err.text);
 }
 
@@ -183,20 +183,38 @@ static void test_unknown_keys(void **state)
     (void)state;
     struct rw_config *c = make(RW_PROFILE_SERVER);
     struct rw_err err;
-    assert_int_equal(load(c, "log.retention.hour=3\nzookeeper.connect=zk:2181\nxyzzy=1\n", &err),
-                     RW_OK);
+    assert_int_equal(load(c, "log.retention.hour=3\n", &err), RW_E_INVAL);
+    assert_non_null(strstr(err.text, "t.properties:1"));
+    assert_non_null(strstr(err.text, "did you mean 'log.retention.hours'?"));
+    assert_int_equal(load(c, "retention.ms=3\n", &err), RW_E_INVAL);
+    assert_non_null(strstr(err.text, "did you mean 'log.retention.ms'?"));
+    assert_int_equal(load(c, "xyzzy=1\n", &err), RW_E_INVAL);
+    assert_null(strstr(err.text, "did you mean"));
+    assert_int_equal(load(c, "fetch.min.bytes=1\nacks=all\nmy.plugin.color=red\n", &err), RW_OK);
     assert_int_equal(rw_config_notices(c), 3);
-    assert_non_null(strstr(rw_config_notice(c, 0), "t.properties:1"));
-    assert_non_null(strstr(rw_config_notice(c, 0), "did you mean 'log.retention.hours'?"));
-    assert_non_null(strstr(rw_config_notice(c, 1), "no effect"));
-    assert_null(strstr(rw_config_notice(c, 2), "did you mean"));
-    assert_int_equal(rw_config_finish(c, false, &err), RW_OK);
-    assert_int_equal(rw_config_finish(c, true, &err), RW_E_INVAL);
-    assert_non_null(strstr(err.text, "log.retention.hour"));
+    static const struct {
+        const char *variable;
+        int code;
+    } variables[] = {{"KAFKA_LOG_RETENTION_HOUR=1", RW_E_INVAL},
+                     {"KAFKA_LOG_RETENTION_DAYS=1", RW_E_INVAL},
+                     {"KAFKA_LOG_DIRZ=x", RW_E_INVAL},
+                     {"KAFKA_CFG_NUM_PARTITS=1", RW_E_INVAL},
+                     {"ROLLWAY_HTTP_SEARCH_TOKN=x", RW_E_INVAL},
+                     {"KAFKA_BROKER_URL=x", RW_OK},
+                     {"KAFKA_NODE_IP=x", RW_OK},
+                     {"KAFKA_HEAP_OPTS=x", RW_OK},
+                     {"ROLLWAY_PORTS=1", RW_OK},
+                     {"KAFKA_SESSION_TIMEOUT_MS=1", RW_OK}};
+    for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
+        char *env[] = {(char *)(uintptr_t)variables[i].variable, NULL};
+        if (rw_config_load_env(c, env, &err) != variables[i].code)
+            fail_msg("%s", env[0]);
+    }
+    assert_int_equal(rw_config_finish(c, &err), RW_OK);
     rw_config_free(c);
 }
 
-/* No list has them, and yet they are no typing mistakes: also a strict look lets them pass. */
+/* No list has them, and yet they are no typing mistakes: they pass. */
 static void test_foreign_keys(void **state)
 {
     (void)state;
@@ -208,7 +226,7 @@ static void test_foreign_keys(void **state)
     assert_int_equal(load(c, text, &err), RW_OK);
     assert_int_equal(rw_config_notices(c), 4);
     assert_non_null(strstr(rw_config_notice(c, 3), "use listeners"));
-    assert_int_equal(rw_config_finish(c, true, &err), RW_OK);
+    assert_int_equal(rw_config_finish(c, &err), RW_OK);
     static const char *const wrong[] = {"listener.name.", "listener.name.external", "confluent.",
                                         "listener.name.external.max.connectionz"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
@@ -266,7 +284,7 @@ static void expect_listener_error(const char *text, const char *words)
     struct rw_config *c = make(RW_PROFILE_SERVER);
     struct rw_err err = {0};
     assert_int_equal(load(c, text, &err), RW_OK);
-    assert_int_not_equal(rw_config_finish(c, false, &err), RW_OK);
+    assert_int_not_equal(rw_config_finish(c, &err), RW_OK);
     if (!strstr(err.text, words))
         fail_msg("'%s' lacks '%s'", err.text, words);
     rw_config_free(c);
@@ -534,9 +552,9 @@ static void test_out_of_memory(void **state)
         rw_mem_fail_at(n, 0);
         int rc = rw_config_new(RW_PROFILE_SERVER, &c);
         if (!rc)
-            rc = load(c, "node.id=3\nunknown.key=1\nzookeeper.connect=x\n", &err);
+            rc = load(c, "node.id=3\nunknown.key=1\nport=1\n", &err);
         if (!rc)
-            rc = rw_config_finish(c, false, &err);
+            rc = rw_config_finish(c, &err);
         if (!rc)
             rc = rw_topic_config_resolve(c, own, 1, &t);
         bool reached = rw_mem_count() >= n;
@@ -563,7 +581,7 @@ static void test_mistakes_are_collected(void **state)
         load(c, "rollway.disk.warn.percent=x\nrollway.disk.throttle.percent=70\n", &err), RW_OK);
     assert_int_equal(rw_config_set(c, "listeners=A://x", &err), RW_OK);
     assert_int_equal(rw_config_set(c, "advertised.listeners=A://h:1", &err), RW_OK);
-    assert_int_equal(rw_config_finish(c, true, &err), RW_E_INVAL);
+    assert_int_equal(rw_config_finish(c, &err), RW_E_INVAL);
     assert_int_equal(rw_config_mistakes(c), 2);
     assert_non_null(strstr(rw_config_mistake(c, 0), "t.properties:1"));
     assert_string_equal(rw_config_mistake(c, 0), err.text);

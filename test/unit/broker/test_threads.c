@@ -15,7 +15,7 @@ static struct rw_config *node_with(int cores, int64_t bytes, const char *setting
     rw_config_grant_cores(c, cores);
     rw_config_grant_memory(c, (uint64_t)bytes);
     if (rw_config_load_text(c, "cold", rw_str(cold), &err) ||
-        rw_config_load_text(c, "own", rw_str(settings), &err) || rw_config_finish(c, false, &err))
+        rw_config_load_text(c, "own", rw_str(settings), &err) || rw_config_finish(c, &err))
         fail_msg("%s", err.text);
     return c;
 }

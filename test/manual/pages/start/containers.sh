@@ -108,13 +108,9 @@ container "$kraft $two $advertised KAFKA_BROKER_ID=1" --entrypoint sh rollway -e
     echo '$format' >>/etc/confluent/docker/configure; echo >/etc/confluent/docker/ensure; $steps"
 round_trip 9093
 stop
-container "${two/,CONTROLLER:\/\/0.0.0.0:9094/} $advertised KAFKA_BROKER_ID=1 KAFKA_ZOOKEEPER_CONNECT=localhost:2181" rollway sh -c "$steps"
+container "${two/,CONTROLLER:\/\/0.0.0.0:9094/} $advertised KAFKA_BROKER_ID=1 KAFKA_ZOOKEEPER_CONNECT=localhost:2181
+    KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1" rollway sh -c "$steps"
 grep -E '\[KafkaServer id=1\] started.*Kafka Server started' /tmp/log
-grep 'this broker is alone.*controller.quorum.voters' /tmp/log
-docker exec kafka rollway cluster health | grep 'this broker is alone.*controller.quorum.voters'
-alone() { rollway server --check-config --data /tmp/new --set zookeeper.connect=localhost:2181 "$@" 2>&1 | grep 'is alone'; }
-alone --set offsets.topic.replication.factor=1 --set broker.id=2
-refused alone --set offsets.topic.replication.factor=1
 round_trip 9093
 stop
 refused docker run -e KAFKA_ZOOKEEPER_CONNECT=localhost:2181 -e KAFKA_DEFAULT_REPLICATION_FACTOR=3 rollway
