@@ -173,7 +173,7 @@ static bool has_its_settings(const struct rw_shard *s)
         const struct rw_meta_topic *t = rw_meta_topic_by_id(&s->view->meta, p->topic_id);
         struct rw_topic_config due;
         if (!t || (rw_str_is(rw_str(t->name), rw_sim_topics[RW_SIM_SCRATCH].name) &&
-                   (rw_topic_config_resolve(s->config, t->configs, t->n_configs, &due) ||
+                   (rw_topic_config_of(s->config, t, &due) ||
                     due.log.segment_bytes != p->config.log.segment_bytes)))
             return false;
     }

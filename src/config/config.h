@@ -428,6 +428,10 @@ const char *rw_topic_config_value(const struct rw_config *c, const struct rw_con
 /* All of them, typed. RW_E_NOMEM. */
 RW_MUST int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own,
                                     size_t n_own, struct rw_topic_config *ret_config);
+/* The same for a topic that exists, which may have its own default minimum ISR. */
+struct rw_meta_topic;
+RW_MUST int rw_topic_config_of(const struct rw_config *c, const struct rw_meta_topic *t,
+                               struct rw_topic_config *ret_config);
 /* Rules between a topic's own values. RW_E_INVAL. */
 RW_MUST int rw_topic_config_check(const struct rw_config *c, const struct rw_pair *own,
                                   size_t n_own, struct rw_err *ret_err);

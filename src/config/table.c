@@ -348,8 +348,9 @@ static const struct rw_config_key table[] = {
      RANGE(1, INT32_MAX), BROKER(num_partitions),
      .doc = "Default partition count of new topics, including automatically created ones."},
     {"default.replication.factor", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_CLUSTER,
-     .fallback = "1", RANGE(1, 32767),
-     BROKER(default_replication_factor), .doc = "Default replication factor of new topics."},
+     .fallback = "3", RANGE(1, 32767), BROKER(default_replication_factor),
+     .doc = "Default replication factor of new topics. If unset, it is at most the number of "
+            "brokers."},
     {"auto.create.topics.enable", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_RECORDS,
      .fallback = "true",
      BROKER(auto_create_topics), .doc = "Create a topic when a client asks for its metadata."},
@@ -518,7 +519,9 @@ static const struct rw_config_key table[] = {
      .doc = "Default of max.message.bytes."},
     {"min.insync.replicas", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC,
-     .fallback = "1", RANGE(1, INT32_MAX), .doc = "Default of the topic key of that name."},
+     .fallback = "1", RANGE(1, INT32_MAX),
+     .doc = "Default of the topic key of that name. If unset, it is 2 for topics with three or more "
+            "replicas."},
     {"unclean.leader.election.enable", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false",
      .doc = "Default of the topic key of that name."},
@@ -722,7 +725,7 @@ static const struct rw_config_key table[] = {
      .fallback = "1", RANGE(1, INT32_MAX), .synonyms = {{"min.insync.replicas", 1}},
      TOPIC(min_insync_replicas),
      .doc = "Minimum number of replicas that must have a record before an acks=all write is "
-            "acknowledged."},
+            "acknowledged. The default is 2 with three or more replicas."},
     {"unclean.leader.election.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false",
      .synonyms = {{"unclean.leader.election.enable", 1}}, TOPIC(unclean_election),

@@ -12,6 +12,7 @@
 #include "config/inherited.h"
 #include "log/log.h"
 #include "log/segment/scan.h"
+#include "meta/replication.h"
 #include "meta/restoring.h"
 
 static const struct rw_pair *find_own(const struct rw_config_key *key, const struct rw_pair *own,
@@ -159,6 +160,16 @@ int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own
     if (rw_is_mirrored(own, n_own))
         ret_config->log.retention_ms = ret_config->log.retention_bytes = NO_LIMIT;
     return RW_OK;
+}
+
+int rw_topic_config_of(const struct rw_config *c, const struct rw_meta_topic *t,
+                       struct rw_topic_config *ret_config)
+{
+    static const char key[] = "min.insync.replicas";
+    const int rc = rw_topic_config_resolve(c, t->configs, t->n_configs, ret_config);
+    if (!rc && rw_topic_own_value(t, rw_str(key)).n < 0 && !rw_config_is_set(c, key))
+        ret_config->min_insync_replicas = rw_topic_default_min_isr(t);
+    return rc;
 }
 
 static int check_tier_limits(const char *unit, int64_t total, int64_t local, int64_t lag,

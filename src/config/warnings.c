@@ -176,8 +176,5 @@ int rw_config_warn(struct rw_config *c)
         rc = rw_config_warn_of_memory(c);
     if (rc == RW_OK)
         rc = warn_of_dynamic_keys(c);
-    if (rc == RW_OK && !c->broker.is_clustered && number_of(c, "default.replication.factor") > 1)
-        rc = rw_config_note(c, "default.replication.factor is above 1, but there is one broker: "
-                               "topics that rely on this default can not be created");
     return rc ? rc : warn_of_shell_syntax(c);
 }

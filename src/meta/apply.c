@@ -4,6 +4,7 @@
  * topics in a record mean that a later record removed them: nothing is done.
  */
 #include "base/assert.h"
+#include "meta/deleted.h"
 #include "meta/image_private.h"
 #include "meta/security.h"
 #include "wire/messages.h"
@@ -79,7 +80,7 @@ static int apply_remove_topic(struct rw_meta *meta, const struct rw_remove_topic
     struct rw_meta_topic *t = rw_meta_topic_by_id(meta, r->topic_id);
     if (!t)
         return rw_meta_was_removed(meta, r->topic_id) ? RW_OK : note_removed(meta, r->topic_id);
-    if (note_removed(meta, t->id) ||
+    if (note_removed(meta, t->id) || rw_deleted_note(meta, t) ||
         rw_meta_delta_add(delta, RW_META_TOPIC_REMOVED, t->id, t->n_partitions))
         return RW_E_NOMEM;
     rw_map_remove(&meta->by_name, rw_hash_str(rw_str(t->name)), t);

@@ -1,8 +1,10 @@
 /* Applies ConfigRecord: to a topic, a group, a broker or all brokers. */
 #include "base/units.h"
+#include "meta/deleted.h"
 #include "meta/image_private.h"
 #include "meta/levels.h"
 #include "meta/own_keys.h"
+#include "meta/replication.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
 
@@ -94,6 +96,10 @@ static int apply_topic_config(struct rw_meta *meta, struct rw_meta_topic *t, str
         t->untiered_at = at;
         return rw_meta_delta_add(delta, RW_META_TOPIC_CONFIGURED, t->id, -1);
     }
+    if (rw_str_is(key, RW_DEFAULT_MIN_ISR_KEY)) {
+        t->has_default_isr_of_2 = rw_str_is(value, "2");
+        return rw_meta_delta_add(delta, RW_META_TOPIC_CONFIGURED, t->id, -1);
+    }
     const bool was_tiered = rw_settings_are_tiered(t->configs, t->n_configs);
     int rc = set_config(&t->configs, &t->n_configs, key, value);
     meta->security_changes += rw_str_is(key, RW_SCHEMAS_MARK); /* see reserved.h */
@@ -112,7 +118,10 @@ static int apply_broker_config(struct rw_meta *meta, int32_t id, const struct rw
             meta->level = (int16_t)level;
         return RW_OK;
     }
-    if (id == RW_META_ALL_BROKERS && rw_own_key_parse(r->name, &own))
+    const bool is_own = id == RW_META_ALL_BROKERS && rw_own_key_parse(r->name, &own);
+    if (is_own && rw_str_is(own.key, RW_DELETED_KEY))
+        return rw_deleted_apply(meta, own.topic_id, r->value);
+    if (is_own)
         return own.group.n >= 0 ? apply_group_config(meta, own.group, own.key, r->value)
                                 : apply_topic_config(meta, rw_meta_topic_by_id(meta, own.topic_id),
                                                      own.key, r->value, delta);

@@ -23,8 +23,12 @@ struct rw_roster {
 /* The levels of this feature, in a registration, end at the session that the broker asks for, in
  * ms. Apache Kafka's controllers pass over it, and its brokers keep the long one that they need. */
 #define RW_SESSION_FEATURE "rollway.session.ms"
-/* The same for the min.insync.replicas of its file, which a controller's own file may lack. */
+/* The same for the min.insync.replicas of its file, which a controller's own file may lack. 0: it
+ * is not set. */
 #define RW_IN_SYNC_MIN_FEATURE "rollway.min.insync.replicas"
+
+/* Its data directory ignores the letter case of names. */
+#define RW_CASELESS_FEATURE "rollway.caseless"
 
 int64_t rw_session_length_us(const struct rw_roster *r, int32_t id);
 

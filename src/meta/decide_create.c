@@ -1,12 +1,16 @@
 /*
  * CreateTopics and CreatePartitions. Rules and error codes as in Apache Kafka's
  * ReplicationControlManager; a name that differs from an existing one only in '.' and '_' is
- * refused, because metric names can not tell them apart.
+ * refused, because metric names can not tell them apart. So is one that differs only in letter
+ * case, if a broker's file system can not.
  */
 #include "meta/decide_private.h"
 
 #include "base/same.h"
+#include "base/text.h"
+#include "meta/brokers.h"
 #include "meta/guards.h"
+#include "meta/replication.h"
 #include "meta/reserved.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
@@ -42,6 +46,14 @@ static void refuse(topic_out *out, int16_t error, const char *why)
     out->error_message = rw_str(why);
 }
 
+static bool has_caseless_broker(const struct rw_meta *meta)
+{
+    for (size_t i = 0; i < meta->n_brokers; i++)
+        if (rw_meta_highest_level(&meta->brokers[i], RW_CASELESS_FEATURE) > 0)
+            return true;
+    return false;
+}
+
 static bool check_name(const struct rw_meta *meta, struct rw_str name, bool twice, topic_out *out,
                        struct rw_arena *arena)
 {
@@ -64,33 +76,39 @@ static bool check_name(const struct rw_meta *meta, struct rw_str name, bool twic
         return false;
     }
     const struct rw_meta_topic *other = rw_meta_topic_like(meta, name);
+    const char *difference = "'.' and '_'";
+    if (!other && has_caseless_broker(meta)) {
+        other = rw_meta_topic_in_any_case(meta, name);
+        difference = "letter case, which a broker's file system ignores";
+    }
     if (other)
         refuse(out, RW_KERR_INVALID_TOPIC_EXCEPTION,
                rw_arena_printf(arena,
                                "Topic '%.*s' collides with existing topic '%s': they differ "
-                               "only in '.' and '_'",
-                               (int)name.n, name.p, other->name));
+                               "only in %s",
+                               (int)name.n, name.p, other->name, difference));
     return other == NULL;
 }
 
 /* Fills in out->num_partitions and out->replication_factor. */
 static bool check_numbers(const struct rw_meta *meta, const struct rw_meta_policy *policy,
-                          const struct rw_placer *placer, const topic_in *in, topic_out *out)
+                          const struct rw_placer *placer, const topic_in *in, topic_out *out,
+                          struct rw_arena *arena)
 {
     out->num_partitions =
         in->num_partitions == -1 ? policy->default_partitions : in->num_partitions;
     out->replication_factor = in->replication_factor;
-    if (in->replication_factor == -1) /* the default never asks for more brokers than there are */
-        out->replication_factor =
-            meta->n_brokers > 0 && policy->default_replication > (int16_t)meta->n_brokers
-                ? (int16_t)meta->n_brokers
-                : policy->default_replication;
+    if (in->replication_factor == -1)
+        out->replication_factor = rw_meta_default_replication(meta, policy, arena);
     if (out->num_partitions <= 0)
         refuse(out, RW_KERR_INVALID_PARTITIONS,
                "Number of partitions must be larger than 0, or -1 for the default");
     else if (out->replication_factor <= 0)
         refuse(out, RW_KERR_INVALID_REPLICATION_FACTOR,
                "Replication factor must be larger than 0, or -1 for the default");
+    else if (in->replication_factor == -1 && out->replication_factor > (int64_t)meta->n_brokers)
+        refuse(out, RW_KERR_INVALID_REPLICATION_FACTOR,
+               "Not all brokers have started yet: try again, or specify a replication factor");
     else if (rw_placer_problem(placer, out->replication_factor))
         refuse(out, RW_KERR_INVALID_REPLICATION_FACTOR,
                rw_placer_problem(placer, out->replication_factor));
@@ -245,7 +263,7 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
             return RW_E_NOMEM;
     }
     if (!too_many && (by_index ? !check_assignment(meta, policy, t, by_index, out)
-                               : !check_numbers(meta, policy, placer, t, out)))
+                               : !check_numbers(meta, policy, placer, t, out, list->arena)))
         return RW_OK;
     /* Groups and transactions must work on a broker that is full of partitions. */
     const bool is_exempt =
@@ -261,7 +279,12 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
         return RW_E_NOMEM;
     r->name = t->name;
     r->topic_id = out->topic_id;
-    struct rw_meta_topic made = {.id = out->topic_id};
+    struct rw_meta_topic made = {.id = out->topic_id,
+                                 .name = rw_arena_cstr(list->arena, t->name),
+                                 .has_default_isr_of_2 =
+                                     rw_replicas_get_isr_of_2(out->replication_factor)};
+    if (!made.name || (made.has_default_isr_of_2 && rw_meta_add_default_min_isr(&made, true, list)))
+        return RW_E_NOMEM;
     int rc = take_configs(meta, policy, t, out, &made, list);
     if (rc == RW_OK && out->error_code == 0)
         rc = add_partitions(meta, policy, placer, by_index, out, &made, list);
@@ -274,6 +297,15 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
     return rc;
 }
 
+/* Without memory, the creation fails later. */
+static struct rw_str in_lower_case(struct rw_str name, struct rw_arena *arena)
+{
+    char *p = rw_arena_cstr(arena, name);
+    for (int32_t i = 0; p && i < name.n; i++)
+        p[i] = rw_text_lower(p[i]);
+    return p ? (struct rw_str){p, name.n} : name;
+}
+
 int rw_decide_create_topics(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                             const struct rw_create_topics_request *in,
                             struct rw_create_topics_response *out, struct rw_meta_records *list)
@@ -283,8 +315,10 @@ int rw_decide_create_topics(const struct rw_meta *meta, const struct rw_meta_pol
         return RW_E_NOMEM;
     struct rw_str *names = rw_arena_array(list->arena, (size_t)in->n_topics + 1, sizeof(*names));
     int32_t *same;
+    const bool is_caseless = has_caseless_broker(meta);
     for (int32_t i = 0; names && i < in->n_topics; i++)
-        names[i] = in->topics[i].name;
+        names[i] =
+            is_caseless ? in_lower_case(in->topics[i].name, list->arena) : in->topics[i].name;
     if (!names || rw_find_same(names, in->n_topics, list->arena, &same))
         return RW_E_NOMEM;
     int64_t budget = partition_budget(meta, policy);

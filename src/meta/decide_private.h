@@ -78,7 +78,7 @@ const char *rw_meta_assignment_problem(const struct rw_meta *meta,
                                        const struct rw_meta_policy *policy, const int32_t *ids,
                                        int32_t n, int32_t expected);
 /* A new partition: the replicas that serve are in sync, and the first of them leads. Of the
- * topic, which may be new too, only the id and the settings count. */
+ * topic, which may be new too, only the id, the name and the settings count. */
 RW_MUST int rw_meta_add_partition(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                                   const struct rw_meta_topic *topic, int32_t index,
                                   int32_t *replicas, int32_t n_replicas,

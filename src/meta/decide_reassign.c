@@ -6,6 +6,7 @@
 #include "meta/decide_private.h"
 #include "meta/once.h"
 #include "meta/plan.h"
+#include "meta/replication.h"
 #include "wire/error.h"
 
 typedef struct rw_alter_partition_reassignments_request_partition partition_in;
@@ -113,6 +114,33 @@ static int reassign(struct asked *a, const struct rw_meta_topic *t, const partit
     return RW_OK;
 }
 
+/* The default minimum ISR follows the replication factor: up with the first partition that gets a
+ * third replica, and down with the last that loses it. */
+static int follow_replication(const struct rw_meta_topic *t,
+                              const struct rw_alter_partition_reassignments_request_topic *in,
+                              const partition_out *results, struct rw_meta_records *list)
+{
+    int32_t gains = 0, losses = 0, with_three = 0;
+    for (int32_t i = 0; i < in->n_partitions; i++) {
+        if (results[i].error_code)
+            continue;
+        const partition_in *asked = &in->partitions[i];
+        const struct rw_meta_partition *p = &t->partitions[asked->partition_index];
+        const bool had = rw_replicas_get_isr_of_2(p->n_replicas - p->n_removing);
+        const bool gets = rw_replicas_get_isr_of_2(
+            asked->n_replicas < 0 ? p->n_replicas - p->n_adding : asked->n_replicas);
+        gains += gets && !had;
+        losses += had && !gets;
+    }
+    for (int32_t i = 0; losses && i < t->n_partitions; i++)
+        with_three +=
+            rw_replicas_get_isr_of_2(t->partitions[i].n_replicas - t->partitions[i].n_removing);
+    if (!gains && !(losses && losses == with_three))
+        return RW_OK;
+    return t->has_default_isr_of_2 == (gains > 0) ? RW_OK
+                                                  : rw_meta_add_default_min_isr(t, gains > 0, list);
+}
+
 static int reassign_topic(struct asked *a,
                           const struct rw_alter_partition_reassignments_request_topic *in,
                           struct rw_alter_partition_reassignments_response_topic *out)
@@ -123,7 +151,7 @@ static int reassign_topic(struct asked *a,
     int rc = out->partitions ? RW_OK : RW_E_NOMEM;
     for (int32_t i = 0; rc == RW_OK && i < in->n_partitions; i++)
         rc = reassign(a, t, &in->partitions[i], &out->partitions[out->n_partitions++]);
-    return rc;
+    return rc || !t ? rc : follow_replication(t, in, out->partitions, a->list);
 }
 
 int rw_decide_reassign(const struct rw_meta *meta, const struct rw_meta_policy *policy,

@@ -5,6 +5,9 @@
 
 #include <stdlib.h>
 #include "base/mem.h"
+#include <strings.h>
+#include "base/text.h"
+#include "meta/deleted.h"
 #include "meta/image_private.h"
 #include "meta/levels.h"
 #include "meta/kafka_only_records.h"
@@ -79,6 +82,9 @@ void rw_meta_deinit(struct rw_meta *m)
         rw_free(m->features[i].name);
     rw_free(m->features);
     rw_free(m->removed);
+    for (size_t i = 0; i < m->n_deleted; i++)
+        rw_free(m->deleted[i].name);
+    rw_free(m->deleted);
     rw_meta_security_deinit(m);
     rw_meta_forget_kept(m);
     rw_buf_deinit(&m->transaction);
@@ -102,7 +108,7 @@ uint64_t rw_meta_folded_hash(struct rw_str name)
     char text[256];
     size_t n = 0;
     for (; n < sizeof(text) && (int32_t)n < name.n; n++)
-        text[n] = folded(name.p[n]);
+        text[n] = rw_text_lower(folded(name.p[n]));
     return rw_hash(text, n);
 }
 
@@ -114,6 +120,13 @@ static bool is_like(const void *item, const void *key)
     while (i < name->n && t->name[i] && folded(t->name[i]) == folded(name->p[i]))
         i++;
     return i == name->n && !t->name[i];
+}
+
+static bool differs_in_case(const void *item, const void *key)
+{
+    const struct rw_meta_topic *t = item;
+    const struct rw_str *name = key;
+    return strncasecmp(t->name, name->p, (size_t)name->n) == 0 && !t->name[name->n];
 }
 
 static bool has_id(const void *item, const void *key)
@@ -131,6 +144,11 @@ struct rw_meta_topic *rw_meta_topic(const struct rw_meta *m, struct rw_str name)
 struct rw_meta_topic *rw_meta_topic_like(const struct rw_meta *m, struct rw_str name)
 {
     return rw_map_get(&m->by_folded, rw_meta_folded_hash(name), is_like, &name);
+}
+
+struct rw_meta_topic *rw_meta_topic_in_any_case(const struct rw_meta *m, struct rw_str name)
+{
+    return rw_map_get(&m->by_folded, rw_meta_folded_hash(name), differs_in_case, &name);
 }
 
 struct rw_meta_topic *rw_meta_topic_by_id(const struct rw_meta *m, struct rw_uuid id)

@@ -44,6 +44,7 @@ struct rw_meta_topic {
     /* The offset of the record that last switched its tiering off. 0: there is none, or it lies
      * below the snapshot that the image began with. */
     int64_t untiered_at;
+    bool has_default_isr_of_2; /* replication.h */
 };
 
 struct rw_meta_endpoint {
@@ -103,7 +104,7 @@ struct rw_meta_foreign {
 
 struct rw_meta {
     struct rw_map by_name, by_id;
-    struct rw_map by_folded; /* by name, '.' and '_' being the same */
+    struct rw_map by_folded; /* by name, ignoring case, '.' and '_' being the same */
     size_t n_brokers;
     struct rw_meta_broker *brokers; /* by id */
     size_t n_broker_configs;
@@ -121,6 +122,8 @@ struct rw_meta {
     size_t n_removed;    /* ids of deleted topics: their directories may still have to go */
     size_t cap_removed;
     struct rw_uuid *removed; /* in order of their deletion */
+    size_t n_deleted, cap_deleted;
+    struct rw_meta_deleted *deleted; /* deleted.h; in order of their deletion */
     size_t n_kept, cap_kept;
     struct rw_meta_kept *kept;
     bool in_transaction; /* of the metadata log; its records so far: */
@@ -139,6 +142,8 @@ void rw_meta_deinit(struct rw_meta *m);
 struct rw_meta_topic *rw_meta_topic(const struct rw_meta *m, struct rw_str name);
 /* One whose name differs from this at most in '.' and '_'. NULL: none. */
 struct rw_meta_topic *rw_meta_topic_like(const struct rw_meta *m, struct rw_str name);
+/* One whose name differs from this at most in letter case. NULL: none. */
+struct rw_meta_topic *rw_meta_topic_in_any_case(const struct rw_meta *m, struct rw_str name);
 struct rw_meta_topic *rw_meta_topic_by_id(const struct rw_meta *m, struct rw_uuid id);
 bool rw_meta_was_removed(const struct rw_meta *m, struct rw_uuid id);
 /* The directories of all but the first `keep` removed topics are gone. */

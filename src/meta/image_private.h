@@ -10,7 +10,7 @@
 /* "" is RW_META_ALL_BROKERS, "7" is 7; false: the name is neither. */
 bool rw_meta_broker_name(struct rw_str name, int32_t *ret_id);
 
-/* The same for all names that differ only in '.' and '_'. */
+/* The same for all names that differ only in letter case, '.' and '_'. */
 uint64_t rw_meta_folded_hash(struct rw_str name);
 
 void rw_meta_topic_free(struct rw_meta_topic *t);

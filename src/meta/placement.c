@@ -4,6 +4,7 @@
  * others.
  */
 #include "meta/decide_private.h"
+#include "meta/deleted.h"
 #include "meta/maintenance.h"
 #include "meta/plan.h"
 #include "meta/sessions.h"
@@ -118,7 +119,9 @@ int rw_meta_add_partition(const struct rw_meta *meta, const struct rw_meta_polic
     r->leader = isr[0];
     for (int32_t i = 1; i < r->n_isr && rw_meta_in_maintenance(meta, r->leader); i++)
         r->leader = rw_meta_in_maintenance(meta, isr[i]) ? r->leader : isr[i];
-    r->leader_epoch = 0;
+    /* librdkafka ignores a leader whose epoch is below one that it has seen under this name. */
+    const struct rw_meta_deleted *namesake = rw_meta_deleted(meta, rw_str(topic->name));
+    r->leader_epoch = namesake ? namesake->first_epoch : 0;
     r->partition_epoch = 0;
     return rw_plan_first_eligible(meta, policy, topic, list->arena, r);
 }

@@ -9,6 +9,7 @@
 #include "meta/links.h"
 #include "meta/maintenance.h"
 #include "meta/recovery.h"
+#include "meta/replication.h"
 
 #define IN_SYNC_MIN "min.insync.replicas"
 
@@ -113,7 +114,8 @@ bool rw_plan_has_reports(const struct rw_plan *p)
     return rw_meta_level(p->meta) >= RW_LEVEL_TRUST && p->policy->reports;
 }
 
-/* What that broker goes by: a value that was set for it, or for all, or the one of its file. */
+/* What that broker goes by: a value that was set for it, or for all, or the one of its file, or the
+ * topic's default. */
 static int64_t default_in_sync_min(const struct rw_plan *p, int32_t id)
 {
     const struct rw_meta_broker_configs *set[] = {
@@ -125,7 +127,9 @@ static int64_t default_in_sync_min(const struct rw_plan *p, int32_t id)
             rw_units_parse_int(value_in(set[i]->configs, set[i]->n_configs, IN_SYNC_MIN), &least))
             return least;
     least = b ? rw_meta_highest_level(b, RW_IN_SYNC_MIN_FEATURE) : -1;
-    return least > 0 ? least : p->policy->in_sync_min;
+    return least > 0    ? least
+           : least == 0 ? rw_topic_default_min_isr(p->topic)
+                        : p->policy->in_sync_min;
 }
 
 /* As rw_part_in_sync_min() at the leader; without one, the highest that a replica would have.
@@ -427,8 +431,10 @@ int rw_plan_first_eligible(const struct rw_meta *meta, const struct rw_meta_poli
                                     .n_isr = r->n_replicas,
                                     .isr = r->replicas,
                                     .directories = r->directories};
-    const struct rw_meta_topic alone = {
-        .partitions = &all, .n_configs = topic->n_configs, .configs = topic->configs};
+    const struct rw_meta_topic alone = {.partitions = &all,
+                                        .has_default_isr_of_2 = topic->has_default_isr_of_2,
+                                        .n_configs = topic->n_configs,
+                                        .configs = topic->configs};
     struct rw_plan p;
     struct rw_ids eligible, last_known;
     rw_plan_begin(&p, meta, policy, &alone, 0);

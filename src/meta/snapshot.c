@@ -1,8 +1,10 @@
 /* The image as the records that rebuild it, in an order that Apache Kafka reads too. */
 #include <inttypes.h>
+#include "meta/deleted.h"
 #include "meta/image_private.h"
 #include "meta/levels.h"
 #include "meta/records.h"
+#include "meta/replication.h"
 #include "meta/security.h"
 #include "meta/tiering.h"
 
@@ -81,6 +83,8 @@ static int snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic
     const bool knows_tiering =
         rw_meta_level(meta) >= RW_LEVEL_COLD || rw_settings_are_tiered(t->configs, t->n_configs);
     if (t->untiered_at && knows_tiering && snapshot_untiering(&of, t->untiered_at, list))
+        return RW_E_NOMEM;
+    if (t->has_default_isr_of_2 && rw_meta_add_default_min_isr(t, true, list))
         return RW_E_NOMEM;
     return snapshot_configs(of, t->configs, t->n_configs, list);
 }
@@ -191,6 +195,8 @@ int rw_meta_snapshot(const struct rw_meta *meta, struct rw_meta_records *list)
     for (size_t i = 0; i < meta->n_removed; i++)
         if (snapshot_removed(meta->removed[i], list))
             return RW_E_NOMEM;
+    if (rw_deleted_snapshot(meta, list))
+        return RW_E_NOMEM;
     struct rw_producer_ids_record *ids =
         meta->next_producer_id ? rw_meta_add(list, RW_PRODUCER_IDS_RECORD) : NULL;
     if (meta->next_producer_id && !ids)

@@ -121,6 +121,18 @@ def _():
         until(lambda: response("logs") == ([], False) and not b.metric(DISK_FULL), "no end")
 
 
+@scenario("a flood into a marked topic is stopped in time, however fast it comes")
+def _():
+    data = batch([RECORD[:60000]])
+    with broker("rollway.disk.warn.percent=80") as b:
+        b.create("orders")
+        b.create("logs", **MARKED)
+        fill(b, 70)
+        while not errors(b.ask("Produce", 8, **produce_request("logs", {0: data}))):
+            assert bytes_until(b, 97) > 0, "the flood has passed the brake"
+        write(b, "orders", 0)
+
+
 @scenario("what the bucket has goes first, and a tiered topic loses nothing")
 def _():
     bucket = Bucket()

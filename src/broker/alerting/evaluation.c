@@ -296,7 +296,7 @@ static void take_groups(void *arg, const struct rw_search_group *groups, size_t 
 static void look_for_gap_in(struct rw_evaluation *e, const struct rw_meta_topic *t)
 {
     struct rw_topic_config config;
-    int rc = rw_topic_config_resolve(e->shard->config, t->configs, t->n_configs, &config);
+    int rc = rw_topic_config_of(e->shard->config, t, &config);
     if (rc == RW_OK)
         rc = e->args.has_lost_topic(e->args.arg, t->id, rw_topic_holds_logs(t, &config));
     if (rc < 0)

@@ -12,8 +12,7 @@
 bool rw_alerting_topic_is_off(const struct rw_shard *s, const struct rw_meta_topic *t)
 {
     struct rw_topic_config config;
-    return rw_topic_config_resolve(s->config, t->configs, t->n_configs, &config) == RW_OK &&
-           config.search == RW_SEARCH_OFF;
+    return rw_topic_config_of(s->config, t, &config) == RW_OK && config.search == RW_SEARCH_OFF;
 }
 
 /* Whether the filter gives that answer for some partition of a topic with this name. */
@@ -58,7 +57,7 @@ static bool may_take(const struct rw_shard *s, struct rw_matcher *filter,
     if (filter && !has_partition(filter, t->name, t->n_partitions, false))
         return false;
     const bool is_named = !filter || has_partition(filter, NO_TOPIC, t->n_partitions, true);
-    return rw_topic_config_resolve(s->config, t->configs, t->n_configs, &config) != RW_OK ||
+    return rw_topic_config_of(s->config, t, &config) != RW_OK ||
            rw_topic_may_be_searched(t->name, &config, is_named);
 }
 

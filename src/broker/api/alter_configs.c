@@ -28,6 +28,7 @@ struct altering {
     struct rw_request *req;
     struct rw_incremental_alter_configs_request asked, sent;
     struct rw_incremental_alter_configs_response out; /* in the order of `asked` */
+    struct rw_uuid *topic_ids; /* in that order, when the request arrived; zero: none */
     struct rw_link_request ask;
     struct rw_own_edits edits;
 };
@@ -48,6 +49,25 @@ static void set_error(resource_out *row, struct rw_api_failure f)
 {
     row->error_code = f.error;
     row->error_message = f.why;
+}
+
+static struct rw_uuid topic_id_of(const struct altering *a, const resource_in *r)
+{
+    const struct rw_meta_topic *t =
+        scope_of(r) == RW_SCOPE_TOPIC ? rw_meta_topic(rw_api_meta(a->req), r->resource_name) : NULL;
+    return t ? t->id : (struct rw_uuid){0};
+}
+
+/* If this broker stalls, it can miss the whole time in which the topic was frozen. */
+static void reject_replaced_topics(struct altering *a)
+{
+    const struct rw_api_failure replaced = {
+        RW_KERR_UNKNOWN_TOPIC_OR_PARTITION,
+        RW_STR_LIT("The topic was deleted or replaced meanwhile: retry the change")};
+    for (int32_t i = 0; i < a->asked.n_resources; i++)
+        if (!a->out.responses[i].error_code && !rw_uuid_is_zero(a->topic_ids[i]) &&
+            !rw_uuid_eq(a->topic_ids[i], topic_id_of(a, &a->asked.resources[i])))
+            set_error(&a->out.responses[i], replaced);
 }
 
 /* With the retriable error that the client would get a moment later, after the deletion. */
@@ -85,6 +105,7 @@ static void answer_in_old_form(struct altering *a)
 static void altering_answer(struct altering *a)
 {
     reject_frozen_topics(a); /* again, since the restore may have overtaken the change */
+    reject_replaced_topics(a);
     if (a->req->api->key == RW_API_ALTER_CONFIGS) {
         answer_in_old_form(a);
         return;
@@ -217,15 +238,19 @@ static void alter(struct rw_request *req, const struct rw_incremental_alter_conf
 {
     struct altering *a = rw_arena_zalloc(&req->arena, sizeof(*a));
     resource_in *sent = rw_api_array(req, in->n_resources, sizeof(*sent));
-    bool fine = a && sent && rw_incremental_alter_configs_begin(in, &req->arena, &a->out) == RW_OK;
+    struct rw_uuid *ids = rw_api_array(req, in->n_resources, sizeof(*ids));
+    bool fine =
+        a && sent && ids && rw_incremental_alter_configs_begin(in, &req->arena, &a->out) == RW_OK;
     bool needs_controller = false;
     if (fine) {
         a->req = req;
         a->asked = a->sent = *in;
         a->sent.resources = sent;
+        a->topic_ids = ids;
     }
     for (int32_t i = 0; fine && i < in->n_resources; i++) {
         sent[i] = in->resources[i];
+        ids[i] = topic_id_of(a, &sent[i]);
         needs_controller |= sent[i].resource_type != RW_API_RESOURCE_LOGGERS;
         if (sent[i].resource_type == RW_API_RESOURCE_LOGGERS)
             sent[i].n_configs = 0; /* not for the controller's own log */

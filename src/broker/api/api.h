@@ -167,4 +167,5 @@ void rw_api_name_records(struct rw_request *req, const struct rw_append *a, stru
  * memory. */
 bool rw_api_topic_value(const struct rw_request *req, struct rw_arena *arena,
                         const struct rw_config_key *key, const struct rw_pair *own, size_t n_own,
-                        struct rw_str *ret_value, enum rw_config_source *ret_source);
+                        bool has_default_isr_of_2, struct rw_str *ret_value,
+                        enum rw_config_source *ret_source);

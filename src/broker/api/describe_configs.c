@@ -18,6 +18,7 @@ struct own_settings {
     enum rw_config_scope scope;
     const struct rw_pair *configs;
     size_t n_configs;
+    bool has_default_isr_of_2;
 };
 
 typedef struct rw_describe_configs_response_resource resource_out;
@@ -39,11 +40,15 @@ static bool is_asked(const struct rw_describe_configs_request_resource *in, cons
 
 bool rw_api_topic_value(const struct rw_request *req, struct rw_arena *arena,
                         const struct rw_config_key *key, const struct rw_pair *own, size_t n_own,
-                        struct rw_str *ret_value, enum rw_config_source *ret_source)
+                        bool has_default_isr_of_2, struct rw_str *ret_value,
+                        enum rw_config_source *ret_source)
 {
     struct rw_buf buf;
     rw_buf_init(&buf);
     const char *text = rw_topic_config_value(req->shard->config, key, own, n_own, &buf, ret_source);
+    if (has_default_isr_of_2 && *ret_source == RW_SOURCE_DEFAULT &&
+        strcmp(key->name, "min.insync.replicas") == 0)
+        text = "2";
     bool fine = !buf.failed;
     if (fine && text)
         *ret_value = rw_arena_str(arena, text);
@@ -130,8 +135,8 @@ static bool add_scoped_config(struct rw_request *req, const struct rw_config_key
     enum rw_config_source source;
     struct synonyms list = {.n = 0};
     fill_common(req, key, c);
-    if (!rw_api_topic_value(req, &req->arena, key, own->configs, own->n_configs, &c->value,
-                            &source))
+    if (!rw_api_topic_value(req, &req->arena, key, own->configs, own->n_configs,
+                            own->has_default_isr_of_2, &c->value, &source))
         return false;
     c->config_source = (int8_t)source;
     if (source == RW_SOURCE_TOPIC && own->scope == RW_SCOPE_GROUP)
@@ -142,6 +147,8 @@ static bool add_scoped_config(struct rw_request *req, const struct rw_config_key
         add_synonym(&list, key->name, c->value, (enum rw_config_source)c->config_source);
     if (key->synonyms[0].name && !add_layers(req, key, NULL, &list))
         return false;
+    if (source == RW_SOURCE_DEFAULT && list.n == 1 && key->synonyms[0].factor == 1)
+        list.rows[0].value = c->value; /* the topic may have a default of its own */
     if (!key->synonyms[0].name && key->fallback)
         add_synonym(&list, key->name, rw_str(key->fallback), RW_SOURCE_DEFAULT);
     return keep_synonyms(req, &list, c);
@@ -158,6 +165,10 @@ static bool add_broker_config(struct rw_request *req, const struct rw_config_key
     fill_common(req, key, c);
     const char *value =
         all ? rw_config_layer(config, key, source) : rw_config_value(config, key, &source);
+    /* Debezium and others create their topics with this number. */
+    if (source == RW_SOURCE_DEFAULT && strcmp(key->name, "default.replication.factor") == 0 &&
+        rw_api_meta(req)->n_brokers < 3)
+        value = rw_api_meta(req)->n_brokers == 2 ? "2" : "1";
     if (value && !c->is_sensitive) {
         c->value = rw_arena_str(&req->arena, value);
         if (c->value.n < 0)
@@ -328,8 +339,10 @@ static bool describe(struct rw_request *req, const struct rw_describe_configs_re
     if (in->resource_type == RW_API_RESOURCE_TOPIC) {
         t = rw_meta_topic(rw_api_meta(req), in->resource_name);
         if (t)
-            return add_scoped_configs(
-                req, in, &(struct own_settings){RW_SCOPE_TOPIC, t->configs, t->n_configs}, out);
+            return add_scoped_configs(req, in,
+                                      &(struct own_settings){RW_SCOPE_TOPIC, t->configs,
+                                                             t->n_configs, t->has_default_isr_of_2},
+                                      out);
         if (rw_topic_name_problem(in->resource_name))
             refuse(out, RW_KERR_INVALID_TOPIC_EXCEPTION, rw_topic_name_problem(in->resource_name));
         else
@@ -340,7 +353,7 @@ static bool describe(struct rw_request *req, const struct rw_describe_configs_re
         const struct rw_meta_group_configs *g =
             rw_meta_group_configs(rw_api_meta(req), in->resource_name);
         const struct own_settings own = {RW_SCOPE_GROUP, g ? g->configs : NULL,
-                                         g ? g->n_configs : 0};
+                                         .n_configs = g ? g->n_configs : 0};
         return add_scoped_configs(req, in, &own, out);
     }
     if (in->resource_type == RW_RESOURCE_SCRAM_KEYS)

@@ -183,7 +183,7 @@ static int plan_for_own(const struct rw_shard *s, const struct rw_meta_topic *to
                         const struct rw_append *a, struct rw_recompress *plan)
 {
     struct rw_topic_config config;
-    const int rc = rw_topic_config_resolve(s->config, topic->configs, topic->n_configs, &config);
+    const int rc = rw_topic_config_of(s->config, topic, &config);
     plan->codec = rw_batch_codec(a->args.built);
     plan->level = RW_LEVEL_DEFAULT;
     plan->is_compacted = rc == RW_OK && config.log.cleanup_compact;

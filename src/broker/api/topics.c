@@ -6,6 +6,7 @@
 #include "broker/authorization/registry_topic.h"
 #include "broker/controller_link/creation.h"
 #include "broker/controller_link/own_keys.h"
+#include "meta/replication.h"
 
 /* The controller has given no answer. These APIs have no error for the whole: each item gets it.
  * False: no memory. */
@@ -103,6 +104,9 @@ static bool add_configs(struct rw_request *req, struct rw_create_topics_response
     out->n_configs = 0;
     if (!own || !out->configs)
         return false;
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(rw_api_meta(req), out->topic_id);
+    const bool is_2 =
+        t ? t->has_default_isr_of_2 : rw_replicas_get_isr_of_2(out->replication_factor);
     for (size_t i = 0; i < n_keys; i++) {
         if (!is_shown(&keys[i]))
             continue;
@@ -110,7 +114,7 @@ static bool add_configs(struct rw_request *req, struct rw_create_topics_response
         enum rw_config_source source;
         rw_create_topics_response_config_init(c);
         c->name = rw_str(keys[i].name);
-        if (!rw_api_topic_value(req, &req->arena, &keys[i], own, n_own, &c->value, &source))
+        if (!rw_api_topic_value(req, &req->arena, &keys[i], own, n_own, is_2, &c->value, &source))
             return false;
         c->config_source = (int8_t)source;
     }

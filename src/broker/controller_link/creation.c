@@ -6,6 +6,7 @@
 #include "broker/audit/audit.h"
 #include "config/by_name.h"
 #include "config/rules.h"
+#include "meta/deleted.h"
 #include "meta/guards.h"
 #include "meta/restoring.h"
 #include "meta/schemas.h"
@@ -61,6 +62,9 @@ const char *rw_creation_refusal(struct rw_shard *s, struct rw_str client_id, str
         why = "auto.create.topics.enable is false";
     if (!why && is_being_replaced(&s->view->meta, name))
         why = "a restore with --replace is about to create it";
+    const struct rw_meta_deleted *namesake = why ? NULL : rw_meta_deleted(&s->view->meta, name);
+    if (namesake && namesake->had_masks)
+        why = "a deleted topic of this name had masks, so create it with `rollway topic create`";
     if (why)
         log_refusal(s, client_id, name, rw_str(why));
     return why;

@@ -47,7 +47,8 @@ static struct rw_broker_registration_request_feature session_wish(const struct r
 
 static struct rw_broker_registration_request_feature in_sync_min(const struct rw_config *c)
 {
-    const long least = strtol(rw_config_text(c, "min.insync.replicas"), NULL, 10);
+    static const char key[] = "min.insync.replicas";
+    const long least = rw_config_is_set(c, key) ? strtol(rw_config_text(c, key), NULL, 10) : 0;
     return (struct rw_broker_registration_request_feature){
         RW_STR_LIT(RW_IN_SYNC_MIN_FEATURE), 0, (int16_t)(least < INT16_MAX ? least : INT16_MAX)};
 }
@@ -58,7 +59,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 6];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 7];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -90,6 +91,9 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_MASK_FEATURE), 0, 1};
     r->features[r->n_features++] =
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_SCHEMAS_FEATURE), 0, 1};
+    if (store->ignores_case)
+        r->features[r->n_features++] =
+            (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_CASELESS_FEATURE), 0, 1};
     if (u->config->is_clustered) {
         r->features[r->n_features++] = in_sync_min(u->broker->config);
         r->features[r->n_features++] =

@@ -228,7 +228,7 @@ static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topi
     if (!pass_schema_rules(w, topic) || !find_masks(w, topic))
         return;
     struct rw_topic_config config;
-    if (rw_topic_config_resolve(w->shard->config, topic->configs, topic->n_configs, &config)) {
+    if (rw_topic_config_of(w->shard->config, topic, &config)) {
         give_up(w, RW_E_NOMEM, "out of memory");
         return;
     }

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "broker/metadata/view.h"
+#include "config/by_name.h"
 
 enum { REPLICAS = 3 };
 
@@ -36,7 +37,8 @@ static void print_missing(const struct rw_config *config, struct rw_buf *warning
         bool is_missing;
     } items[] = {
         {"default.replication.factor=3", b->default_replication_factor < REPLICAS},
-        {"min.insync.replicas=2", has_value(config, "min.insync.replicas", "1")},
+        {"min.insync.replicas=2", rw_config_is_set(config, "min.insync.replicas") &&
+                                      has_value(config, "min.insync.replicas", "1")},
         {"auto.create.topics.enable=false", b->is_broker && b->auto_create_topics},
         {"rollway.quorum.founding.wait.ms=-1", b->is_controller && b->quorum_founding_wait_ms >= 0},
         {"rollway.audit.topic", b->is_broker && has_value(config, "rollway.audit.topic", "")},

@@ -83,6 +83,14 @@ static void resize_segments(const struct rw_shard *s)
             rw_partition_configure_log(p);
 }
 
+/* All shards together write at most half a percent of the disk between measurements. */
+static bool is_measurement_due(const struct rw_disk_pressure *w)
+{
+    enum { BYTES_MIN = 64 << 10 };
+    return w->space.total && w->written_bytes >= BYTES_MIN &&
+           w->written_bytes >= w->space.total / 200 / (uint64_t)w->shard->broker->n_owners;
+}
+
 static void disk_measured(struct rw_job *job)
 {
     struct rw_disk_pressure *w = RW_CONTAINER(job, struct rw_disk_pressure, job);
@@ -124,15 +132,25 @@ static void disk_measured(struct rw_job *job)
         rw_early_deletion_consider(w->shard);
     const int64_t next_ms =
         w->shortfall ? rw_min(step.next_step_ms, SHORT_EVERY_MS) : step.next_step_ms;
-    rw_timer_start_in(w->shard->loop, &w->timer, next_ms * 1000);
+    rw_timer_start_in(w->shard->loop, &w->timer, is_measurement_due(w) ? 0 : next_ms * 1000);
 }
 
 static void disk_timer_fired(struct rw_timer *t)
 {
     struct rw_disk_pressure *w = RW_CONTAINER(t, struct rw_disk_pressure, timer);
     w->busy = true;
+    w->written_bytes = 0;
     w->job = (struct rw_job){.work = disk_measure, .done = disk_measured};
     rw_shard_submit(w->shard, RW_JOB_BACKGROUND, &w->job);
+}
+
+/* A flood could cross every threshold between two timed measurements. */
+void rw_disk_pressure_note_written(struct rw_shard *s, size_t bytes)
+{
+    struct rw_disk_pressure *w = &s->partitions->disk;
+    w->written_bytes += bytes;
+    if (is_measurement_due(w) && !w->busy && !s->partitions->stopped)
+        rw_timer_start_in(s->loop, &w->timer, 0);
 }
 
 void rw_partitions_found_full(struct rw_shard *s)

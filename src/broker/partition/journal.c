@@ -75,6 +75,7 @@ void rw_journal_note_append(struct rw_partition *p, size_t n)
                   appended = atomic_fetch_add(&f->bytes.appended, bytes) + bytes;
     p->journal.backlog = rw_sync_backlog(p->journal.backlog, bytes, appended - f->bytes.durable);
     rw_sync_rounds_note_append(f, bytes);
+    rw_disk_pressure_note_written(p->shard, n);
 }
 
 void rw_partition_request_sync(struct rw_partition *p)

@@ -23,8 +23,9 @@ struct rw_disk_pressure {
     struct rw_space space;
     struct rw_pressure pressure;
     struct rw_pressure_config config;
-    int64_t retained_us; /* when retention was forced last */
-    int64_t measured_us; /* when the last measurement ended */
+    int64_t retained_us;    /* when retention was forced last */
+    int64_t measured_us;    /* when the last measurement ended */
+    uint64_t written_bytes; /* since it began */
     bool refuse;
     int32_t throttle_ms;
     int64_t shortfall;          /* log/datadir/shortfall.h */
@@ -215,6 +216,7 @@ bool rw_retention_drop_copies(struct rw_partition *p);
 /* rw_log_delete_before() for an open log without cold records. Returns the bytes deleted. */
 int64_t rw_retention_delete_before(struct rw_partition *p, int64_t before_ms, int64_t below);
 void rw_disk_pressure_start(struct rw_disk_pressure *w, struct rw_shard *s);
+void rw_disk_pressure_note_written(struct rw_shard *s, size_t bytes);
 void rw_disk_pressure_set_shortfall(struct rw_disk_pressure *w, int64_t shortfall);
 /* The thresholds may have changed. */
 void rw_disk_pressure_configure(struct rw_disk_pressure *w);

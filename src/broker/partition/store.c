@@ -13,6 +13,15 @@ void rw_store_unclean(struct rw_store *store)
     atomic_store(&store->unclean, true);
 }
 
+/* Every data directory has meta.properties. */
+static bool ignores_case(struct rw_vfs *vfs, const char *dir)
+{
+    struct rw_path path;
+    struct rw_stat st;
+    return rw_path_join(&path, dir, "META.PROPERTIES", NULL) == RW_OK &&
+           vfs->ops->stat(vfs, path.s, &st) == RW_OK;
+}
+
 static void store_free(struct rw_store *store)
 {
     for (int i = 0; store->finals && i < store->broker->n_shards; i++)
@@ -47,6 +56,7 @@ static int open_dir(struct rw_store *store,
     if (rc)
         return rc;
     rw_log_dir_identity(store->dir, &store->identity);
+    store->ignores_case = ignores_case(store->broker->env->vfs, b->log_dirs);
     store->was_clean = rw_log_dir_was_clean(store->dir);
     return RW_OK;
 }

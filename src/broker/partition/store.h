@@ -45,6 +45,7 @@ struct rw_store {
     struct rw_log_dir *dir;
     struct rw_log_dir_identity identity; /* constant after open */
     bool was_clean;
+    bool ignores_case; /* the file system does, in the names of files */
     /* Another broker's image of this offset shows this broker as fenced; else 0. */
     _Atomic int64_t fenced_at;
     _Atomic int64_t isolated_us;    /* since when no other node has answered; else 0 */

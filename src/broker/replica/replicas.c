@@ -21,7 +21,7 @@ static int resolve(const struct rw_shard *s, const struct rw_meta_topic *t, stru
 {
     if (of->topic == t)
         return RW_OK;
-    int rc = rw_topic_config_resolve(s->config, t->configs, t->n_configs, &of->config);
+    int rc = rw_topic_config_of(s->config, t, &of->config);
     of->topic = rc ? NULL : t;
     return rc;
 }

@@ -121,7 +121,7 @@ static void gather_settings(struct rw_rpc_call *call, const struct rw_meta_topic
     to->hides_settings = !rw_rpc_may(call, RW_API_DESCRIBE_CONFIGS, RW_ON_TOPIC, t->name);
     if (to->hides_settings)
         return;
-    const int rc = rw_topic_config_resolve(call->shard->config, t->configs, t->n_configs, &config);
+    const int rc = rw_topic_config_of(call->shard->config, t, &config);
     if (rc == RW_OK)
         to->in_sync_min = config.min_insync_replicas;
     to->is_being_restored =

@@ -57,8 +57,7 @@ static void gather_minimums(struct rw_rpc_call *call, struct rw_health_facts *f)
     struct rw_meta_topic **all = rw_rpc_gather_topics(call, f);
     for (int32_t i = 0; all && i < f->n_topics; i++) {
         struct rw_topic_config config;
-        if (rw_topic_config_resolve(call->shard->config, all[i]->configs, all[i]->n_configs,
-                                    &config))
+        if (rw_topic_config_of(call->shard->config, all[i], &config))
             rw_rpc_no_memory(call);
         else
             f->topics[i].in_sync_min = config.min_insync_replicas;

@@ -346,8 +346,7 @@ static void add_waiting_requests(struct rw_rpc_call *call, const struct rw_meta_
 {
     const struct producing *p = call->state;
     struct rw_topic_config config;
-    if (!p->next || *p->round.head.producer ||
-        rw_topic_config_resolve(call->shard->config, t->configs, t->n_configs, &config))
+    if (!p->next || *p->round.head.producer || rw_topic_config_of(call->shard->config, t, &config))
         return;
     while (p->next && next_fits(call, (size_t)config.log.batch_bytes_max) && add_request(call, t))
         ;
@@ -427,7 +426,7 @@ static void split_batch(struct rw_rpc_call *call, struct partition_write *part,
     struct round *r = &((struct producing *)call->state)->round;
     const struct rw_meta_topic *t = rw_rpc_same_topic(call, r->topic, r->topic_id);
     struct rw_topic_config config;
-    if (!t || rw_topic_config_resolve(call->shard->config, t->configs, t->n_configs, &config)) {
+    if (!t || rw_topic_config_of(call->shard->config, t, &config)) {
         rw_rpc_no_memory(call);
         return;
     }

@@ -235,7 +235,7 @@ static bool add_partition(const struct planning *p, const struct rw_meta_topic *
 static int add_topic(const struct planning *p, const struct rw_meta_topic *t, struct rw_err *err)
 {
     struct rw_topic_config config;
-    if (rw_topic_config_resolve(p->search->shard->config, t->configs, t->n_configs, &config))
+    if (rw_topic_config_of(p->search->shard->config, t, &config))
         return rw_err_set(err, RW_E_NOMEM, "out of memory");
     for (int32_t i = 0; i < t->n_partitions; i++) {
         struct rw_run_partition wanted = {rw_str(t->name), t->id, .index = i};

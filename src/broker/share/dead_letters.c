@@ -145,7 +145,7 @@ static int check_target(const struct rw_shard *s, const struct rw_meta_topic *t)
     struct rw_topic_config config;
     if (!t || t->n_partitions == 0)
         return RW_E_NOT_FOUND;
-    int rc = rw_topic_config_resolve(s->config, t->configs, t->n_configs, &config);
+    int rc = rw_topic_config_of(s->config, t, &config);
     return rc ? rc : config.log.cleanup_compact ? RW_E_RECORD : RW_OK;
 }
 

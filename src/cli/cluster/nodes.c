@@ -140,9 +140,11 @@ static void put_replication(const struct rw_local_nodes *l, struct rw_buf *out)
                                           "share.coordinator.state.topic", NULL};
     static const char *const minimums[] = {"min.insync.replicas", "transaction.state.log.min.isr",
                                            "share.coordinator.state.topic.min.isr", NULL};
-    for (const char *const *key = factors; *key; key++)
+    /* The first of each is left unset in a small cluster, so that it rises when brokers join. */
+    const int skipped = l->n < 3;
+    for (const char *const *key = factors + skipped; *key; key++)
         rw_buf_printf(out, "%s.replication.factor=%d\n", *key, l->n < 3 ? l->n : 3);
-    for (const char *const *key = minimums; *key; key++)
+    for (const char *const *key = minimums + skipped; *key; key++)
         rw_buf_printf(out, "%s=%d\n", *key, l->n < 3 ? 1 : 2);
 }
 

@@ -85,9 +85,11 @@ static void put_cluster(const struct rw_secure_plan *p, int node, struct rw_buf 
                         "inter.broker.listener.name=BROKERS\n"
                         "listener.name.brokers.ssl.client.auth=required\n"
                         "listener.name.controller.ssl.client.auth=required\n");
-    for (const char *const *key = factors; *key; key++)
+    /* The first of each is left unset in a small cluster, so that it rises when brokers join. */
+    const int skipped = p->n < 3;
+    for (const char *const *key = factors + skipped; *key; key++)
         rw_buf_printf(out, "%s.replication.factor=%d\n", *key, p->n < 3 ? p->n : 3);
-    for (const char *const *key = minimums; *key; key++)
+    for (const char *const *key = minimums + skipped; *key; key++)
         rw_buf_printf(out, "%s=%d\n", *key, p->n < 3 ? 1 : 2);
 }
 

@@ -1,4 +1,5 @@
 /* Eligible replicas, and who leads by the reports of the logs. */
+#include "meta/deleted.h"
 #include "reporting.h"
 
 static void an_eligible_replica_leads_when_the_last_one_stays_away(void **test_state)
@@ -83,6 +84,7 @@ static void create_again(struct cluster *c, const char *in_sync_min)
     struct rw_remove_topic_record *removal = rw_meta_add(&c->rig.list, RW_REMOVE_TOPIC_RECORD);
     removal->topic_id = topic(c)->id;
     commit(c, RW_OK);
+    c->rig.meta.deleted[0].first_epoch = 0; /* so that every case counts from 0 */
     struct rw_create_topics_request_assignment in_order = {.broker_ids = ids_of(c, "123"),
                                                            .n_broker_ids = 3};
     struct rw_create_topics_request_config own = {RW_STR_LIT("min.insync.replicas"),
