@@ -2,11 +2,11 @@
 """What a topic gets when nobody has set anything, and what its name keeps after a deletion."""
 
 import os
-from concurrent.futures import ThreadPoolExecutor
 
-from kit import Broker, Cluster, main, same, scenario, step, until
+from kit import Broker, Cluster, Connection, errors, main, new_settings, same, scenario
+from kit import step, until
 from kit.relays import Relays
-from kit.requests import NAMES, OF_BROKER, OF_TOPIC, SET
+from kit.requests import NAMES, OF_BROKER, OF_TOPIC
 
 MINIMUM = "min.insync.replicas"
 
@@ -49,13 +49,14 @@ def _():
     c = Cluster(network=Relays())
     c.create("t", ((1, 2),))
     c.cut_off(c[3])
-    with ThreadPoolExecutor() as pool:
-        answer = pool.submit(c[3].alter, OF_TOPIC, "t", ("retention.ms", SET, "-1"))
+    with Connection(c[3].port) as connection:
+        connection.send("IncrementalAlterConfigs", 0, **new_settings("t", retention_ms=-1))
+        c[3].view()  # the broker has read the request by now
         c.delete("t")
         c.create("t", ((1, 2),))
         c.mend()
-        error, _text = answer.result()
-    assert error in ("UNKNOWN_TOPIC_OR_PARTITION", "REQUEST_TIMED_OUT"), error
+        got = errors(connection.receive("IncrementalAlterConfigs", 0))
+    assert got in (["UNKNOWN_TOPIC_OR_PARTITION"], ["REQUEST_TIMED_OUT"]), got
 
 
 @scenario("a name that had masks is not created automatically, also after a restart")
