@@ -54,9 +54,9 @@ def _():
         c[3].view()  # the broker has read the request by now
         c.delete("t")
         c.create("t", ((1, 2),))
-        c.mend()
+        c.mend(late=True)
         got = errors(connection.receive("IncrementalAlterConfigs", 0))
-    assert got in (["UNKNOWN_TOPIC_OR_PARTITION"], ["REQUEST_TIMED_OUT"]), got
+    assert got in (["UNKNOWN_TOPIC_OR_PARTITION"], ["REQUEST_TIMED_OUT"]), got  # it may give up
 
 
 @scenario("a name that had masks is not created automatically, also after a restart")
