@@ -1,6 +1,7 @@
 /*
  * Reads the batches of many partitions, with one Fetch in flight per broker. It handles leader
- * changes, leader epochs, topic ids, fetch sessions, throttling and tiered reads.
+ * changes, leader epochs, topic ids, fetch sessions, throttling, tiered reads, and leaders that
+ * redirect readers to a follower.
  *
  *     rw_fetcher_assign(f, &(struct rw_fetch_range){topic, partition, start, end}, &p, &err);
  *     while (rw_fetcher_next(f, &event, &err) == 1)
@@ -51,7 +52,7 @@ struct rw_fetch_partition {
     struct rw_fetch_range range;
     bool has_no_gaps; /* an empty response never advances the position */
     int64_t position; /* everything below it was delivered, or does not exist */
-    /* From the last response; -1 before the first. */
+    /* From the last response, unless a follower lags behind an earlier one; -1 before the first. */
     int64_t high_watermark, last_stable_offset, log_start_offset;
     int64_t requested_ms; /* the wall clock when the request for that response was sent */
     int16_t kafka_error;  /* of the last response, even if it is being retried */

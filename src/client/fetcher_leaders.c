@@ -52,7 +52,7 @@ static struct rw_topic_partition metadata_of(const struct rw_fetch_state *p)
 bool rw_fetcher_has_moved(const struct rw_fetch_state *p)
 {
     const struct rw_topic_partition now = metadata_of(p);
-    return now.leader != p->broker->node || now.leader_epoch != p->leader_epoch;
+    return now.leader != p->leader || now.leader_epoch != p->leader_epoch;
 }
 
 /* ---- retries ---- */
@@ -145,6 +145,27 @@ static struct rw_fetch_broker *find_broker(struct rw_fetcher *f, int32_t node)
     return b;
 }
 
+static int attach(struct rw_fetch_state *p, int32_t node, struct rw_client_err *err)
+{
+    struct rw_fetch_broker *b = find_broker(p->fetcher, node);
+    if (!b)
+        return rw_client_no_memory(err);
+    rw_fetcher_detach(p, &b->partitions);
+    b->needs_full_request = true;
+    p->broker = b;
+    p->local_start = p->known_end = -1;
+    return RW_OK;
+}
+
+void rw_fetcher_redirect(struct rw_fetch_state *p, int32_t node)
+{
+    struct rw_client_err why;
+    p->redirected_us = rw_cluster_now(p->fetcher->cluster);
+    p->redirected_at = p->fetch_at;
+    if (attach(p, node, &why))
+        rw_fetcher_finish(p, &why);
+}
+
 static int route_partition(struct rw_fetch_state *p, struct rw_client_err *err)
 {
     struct rw_fetcher *f = p->fetcher;
@@ -160,15 +181,9 @@ static int route_partition(struct rw_fetch_state *p, struct rw_client_err *err)
         return rw_client_fail(err, RW_E_REFUSED, "%s",
                               where.leader < 0 ? "it has no leader" : "the broker is down");
     }
-    struct rw_fetch_broker *b = find_broker(f, where.leader);
-    if (!b)
-        return rw_client_no_memory(err);
-    rw_fetcher_detach(p, &b->partitions);
-    b->needs_full_request = true;
-    p->broker = b;
+    p->leader = where.leader;
     p->leader_epoch = where.leader_epoch;
-    p->local_start = p->known_end = -1;
-    return RW_OK;
+    return attach(p, where.leader, err);
 }
 
 /* A reader without an end has its own loop, and checks the command's deadline itself. */

@@ -10,8 +10,9 @@ struct rw_fetch_state {
     struct rw_link link;            /* in the fetcher's `paused` or `unrouted`, or in its broker */
     struct rw_fetch_broker *broker; /* NULL in the first two cases */
     struct rw_uuid topic_id;
-    int32_t leader_epoch;
-    int64_t fetch_at;  /* the offset after the buffered batches */
+    int32_t leader, leader_epoch;         /* when it was routed */
+    int64_t redirected_us, redirected_at; /* when, and at which offset, it went to its follower */
+    int64_t fetch_at;                     /* the offset after the buffered batches */
     int64_t known_end; /* the readable end in this broker's last response; -1: none yet */
     bool is_requested; /* the broker's last request or its session has it, at requested_at */
     int64_t requested_at;
@@ -74,6 +75,11 @@ static inline bool rw_fetch_has_end(const struct rw_fetch_state *p)
     return p->pub.range.end != RW_FETCH_NO_END;
 }
 
+static inline bool rw_fetch_is_at_follower(const struct rw_fetch_state *p)
+{
+    return p->broker && p->broker->node != p->leader;
+}
+
 /* ---- fetcher_leaders.c ---- */
 
 /* Takes the partition from its broker, whose response in flight is then ignored for it. */
@@ -85,6 +91,9 @@ void rw_fetcher_finish(struct rw_fetch_state *p, const struct rw_client_err *why
 void rw_fetcher_retry(struct rw_fetch_state *p, const struct rw_client_err *why);
 /* Gives the unrouted partitions to their brokers. It may block for a Metadata request. */
 void rw_fetcher_route(struct rw_fetcher *f);
+/* Gives the partition to another of its replicas. It keeps its leader epoch, so that a leader
+ * change in between is still noticed. */
+void rw_fetcher_redirect(struct rw_fetch_state *p, int32_t node);
 /* For a broker whose response has not arrived. It may block in the same way. */
 void rw_fetcher_check_late(struct rw_fetcher *f, struct rw_fetch_broker *b);
 /* By the cached metadata, the partition's broker or leader epoch is no longer the right one. */

@@ -137,7 +137,7 @@ static void lose_connection(struct rw_fetcher *f, struct rw_fetch_broker *b,
         struct rw_fetch_state *p = rw_fetch_state_of(it);
         p->timeouts += b->conn && why->code == RW_E_TIMEOUT;
         /* The only broker cannot be reached at the first try: its address is probably wrong. */
-        if (!b->conn && p->failures == 0 && f->cluster->n_nodes == 1)
+        if (!b->conn && p->failures == 0 && f->cluster->n_nodes == 1 && !rw_fetch_is_at_follower(p))
             rw_fetcher_finish(p, why);
         else
             rw_fetcher_retry(p, why);

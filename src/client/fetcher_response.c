@@ -5,9 +5,11 @@
  * records, so every other explanation is ruled out first:
  *
  *   observation                            explanation             action
+ *   it has a preferred_read_replica        a redirect (KIP-392)    fetch from that follower
  *   no earlier response had that end       the records are new     none
  *   the response is throttled              a quota                 wait for the throttle time
  *   it is large                            no room                 the others go to the back
+ *   it is from a follower                  that may lag            double max_wait_ms
  *   the request was no probe               unknown                 probe: fetch it alone, at once
  *   the probe was slow                     the log is not open     retry
  *   the offset is below the local start    a slow tiered read      double max_wait_ms
@@ -15,6 +17,9 @@
  *
  * Kafka cancels a tiered read (KIP-405) when the fetch expires, so the same wait would never do.
  * That read also uses up the byte limit, so even an entirely empty response may have had no room.
+ *
+ * A follower is trusted only with the records that it sends. Only the leader can show that offsets
+ * are empty or out of range, or where the partition ends.
  */
 #include "client/fetcher_private.h"
 
@@ -27,6 +32,7 @@ enum { EARLIEST_LOCAL = -4 };
 enum { SMALL_BYTES = 512 << 10 }; /* a larger response may have reached a limit of the broker */
 enum { CLIENT_THROTTLES = 8 };    /* before this version the broker delays its response (KIP-219) */
 enum { SLOW_PROBE_US = 5000000 }; /* a broker waits 10 s for a log to open, then sends nothing */
+enum { FOLLOWER_US = 10000000 };  /* longer than COLD_WAIT_MAX_MS */
 enum { COLD_WAIT_MIN_MS = 1000, COLD_WAIT_MAX_MS = 8000, STALLS_MIN = 5, STALL_US = 45000000 };
 
 _Static_assert(sizeof(struct rw_fetch_aborted) ==
@@ -97,7 +103,7 @@ static int check_empty_probe(const struct response *r, struct rw_fetch_state *p,
 
 static bool may_be_at_gap(const struct rw_fetch_state *p)
 {
-    return !p->pub.has_no_gaps && p->fetch_at >= p->local_start;
+    return !p->pub.has_no_gaps && !rw_fetch_is_at_follower(p) && p->fetch_at >= p->local_start;
 }
 
 static void explain_empty(struct response *r, struct rw_fetch_state *p, int64_t earlier_end)
@@ -124,6 +130,12 @@ static void handle_error(struct rw_fetch_state *p, const struct rw_fetch_respons
     rw_client_fail_kafka(&why, row->error_code, NULL, 0, "Fetch");
     if (row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE)
         why.code = RW_E_RANGE;
+    if (rw_fetch_is_at_follower(p) && !rw_kerr_retriable(row->error_code)) {
+        rw_client_fail(&why, RW_E_BROKER,
+                       "broker %d, to which its leader sends readers, reports %s", p->broker->node,
+                       rw_kerr_name(row->error_code));
+        why.kafka = RW_KERR_REPLICA_NOT_AVAILABLE; /* so that the leader is asked */
+    }
     if (row->error_code == RW_KERR_CORRUPT_MESSAGE) {
         why.code = RW_E_CORRUPT;
         if (!p->damaged_since_us)
@@ -181,6 +193,18 @@ static void advance_partition(struct response *r, struct rw_fetch_state *p)
         rw_fetcher_finish(p, NULL);
 }
 
+static void follow_redirect(struct rw_fetch_state *p, int32_t node)
+{
+    struct rw_client_err why;
+    if (!p->fetcher->options.reads_replica && !rw_fetch_is_at_follower(p)) {
+        rw_fetcher_redirect(p, node);
+        return;
+    }
+    rw_client_fail(&why, RW_E_REFUSED, "broker %d sends readers to broker %d", p->broker->node,
+                   node);
+    rw_fetcher_retry(p, &why);
+}
+
 static void apply_row(struct response *r, struct rw_fetch_state *p)
 {
     const struct rw_fetch_response_partition *row = p->row;
@@ -188,18 +212,22 @@ static void apply_row(struct response *r, struct rw_fetch_state *p)
     p->pub.kafka_error = row->error_code;
     if (row->error_code != RW_KERR_CORRUPT_MESSAGE)
         p->damaged_since_us = 0;
-    if (row->high_watermark >= 0) {
+    const bool lags = rw_fetch_is_at_follower(p) &&
+                      (row->error_code || row->high_watermark < p->pub.high_watermark);
+    if (row->high_watermark >= 0 && !lags) {
         p->pub.high_watermark = row->high_watermark;
         p->pub.last_stable_offset = row->last_stable_offset;
         p->pub.log_start_offset = row->log_start_offset;
     }
     if (row->error_code) {
         handle_error(p, row);
+    } else if (row->preferred_read_replica >= 0 && size_of(row) == 0) {
+        follow_redirect(p, row->preferred_read_replica);
     } else if (row->high_watermark < 0 && size_of(row) == 0) { /* see wire/own_reader.h */
         r->broker->needs_full_request = true;
         if (!r->is_throttled && r->had_room)
             wait_longer(r, p);
-    } else if (rw_fetch_has_end(p) && row->high_watermark < p->pub.range.end) {
+    } else if (rw_fetch_has_end(p) && p->pub.high_watermark < p->pub.range.end) {
         rw_client_fail(&why, RW_E_BROKER, "the partition was truncated");
         why.kafka = RW_KERR_OFFSET_NOT_AVAILABLE; /* a new leader's high watermark may lag */
         rw_fetcher_retry(p, &why);
@@ -222,6 +250,23 @@ static void apply_omission(struct response *r, struct rw_fetch_state *p)
     }
 }
 
+/* An isolated follower never reports that it is behind, so the leader is asked again. */
+static void leave_follower_if_due(const struct response *r, struct rw_fetch_state *p)
+{
+    struct rw_client_err why;
+    if (r->broker->heard_us - p->redirected_us < FOLLOWER_US || r->is_throttled)
+        return;
+    if (p->fetch_at > p->redirected_at || p->fetch_at >= p->known_end) {
+        rw_fetcher_redirect(p, p->leader);
+        return;
+    }
+    rw_client_fail(&why, RW_E_TIMEOUT,
+                   "broker %d, to which its leader sends readers, returns no records; check that "
+                   "replica, or unset replica.selector.class",
+                   p->broker->node);
+    rw_fetcher_retry(p, &why);
+}
+
 /* ---- the whole response ---- */
 
 /* The broker fills a response from the front, so partitions that were served go to the back. */
@@ -235,7 +280,9 @@ static void apply_to_partitions(struct response *r)
             apply_row(r, p);
         else
             apply_omission(r, p);
-        if (p->broker && size_of(p->row) > 0) {
+        if (p->broker == r->broker && rw_fetch_is_at_follower(p))
+            leave_follower_if_due(r, p);
+        if (p->broker == r->broker && size_of(p->row) > 0) {
             rw_list_remove(it);
             rw_list_push(&served, it);
         }
@@ -271,7 +318,8 @@ static void check_stall(struct rw_fetcher *f, const struct response *r)
                        "a quota throttles every fetch; raise its consumer_byte_rate");
     RW_LIST_EACH_SAFE (it, later, &b->partitions) {
         struct rw_fetch_state *p = rw_fetch_state_of(it);
-        if (rw_fetch_has_end(p) && p->is_requested && (r->is_throttled || p->cold_wait_ms > 0))
+        const bool is_cold = p->cold_wait_ms > 0 && !rw_fetch_is_at_follower(p);
+        if (rw_fetch_has_end(p) && p->is_requested && (r->is_throttled || is_cold))
             rw_fetcher_finish(p, &why);
     }
 }

@@ -27,6 +27,8 @@ static struct world {
     int16_t error;       /* of partition 0 */
     int64_t opens_at_us; /* until then a fetch waits 10 s for the logs, and gets nothing */
     bool flips_bits;
+    bool prefers_followers;
+    int64_t follower_lag; /* offsets */
     enum fault fault;
     int fault_from, fault_to, requests, named_partitions;
 
@@ -93,11 +95,12 @@ static int16_t check_partition(int32_t node, const struct rw_fetch_request *q,
 {
     if (w.topic_id != 1)
         return RW_KERR_UNKNOWN_TOPIC_ID;
-    if (node != leader_of(p->partition) && q->replica_id != -2)
+    const bool is_follower = node != leader_of(p->partition);
+    if (is_follower && q->replica_id != -2 && !w.prefers_followers)
         return RW_KERR_NOT_LEADER_OR_FOLLOWER;
     if (p->current_leader_epoch >= 0 && p->current_leader_epoch != w.epoch)
         return RW_KERR_FENCED_LEADER_EPOCH;
-    if (p->fetch_offset > end_of(p->partition))
+    if (p->fetch_offset > end_of(p->partition) - (is_follower ? w.follower_lag : 0))
         return RW_KERR_OFFSET_OUT_OF_RANGE;
     return (int16_t)(p->partition == 0 ? w.error : 0);
 }
@@ -119,17 +122,21 @@ static void fill_rows(int32_t node, const struct rw_fetch_request *q, struct rw_
         rw_fetch_response_partition_init(row);
         row->partition_index = i;
         row->error_code = check_partition(node, q, &n->wanted[i]);
-        row->high_watermark = end_of(i);
-        row->last_stable_offset = end_of(i) - w.open_offsets;
+        row->high_watermark = end_of(i) - (node == leader_of(i) ? 0 : w.follower_lag);
+        row->last_stable_offset = row->high_watermark - w.open_offsets;
+        const bool redirects = w.prefers_followers && node == leader_of(i) && !row->error_code;
+        row->preferred_read_replica = redirects ? 3 - node : -1;
         const int64_t end = q->isolation_level ? row->last_stable_offset : row->high_watermark;
-        const int64_t at = row->error_code ? end : skip_gap(i, n->wanted[i].fetch_offset);
+        const int64_t at =
+            row->error_code || redirects ? end : skip_gap(i, n->wanted[i].fetch_offset);
         /* As in Kafka, a tiered read that expires has used up the response's byte limit. */
         has_room &= at >= w.local_start || q->max_wait_ms >= w.bucket_ms;
         if (at < end && !r->throttle_time_ms && !(has_records && w.logs[i][at] == 'L') &&
             has_room && is_open)
             row->records = build_batch(a, at);
         has_records |= row->records.n > 0;
-        t->n_partitions += q->session_epoch <= 0 || row->error_code || row->records.n > 0;
+        t->n_partitions +=
+            q->session_epoch <= 0 || row->error_code || row->records.n > 0 || redirects;
     }
     broker.now_us += is_open ? 0 : INT64_C(10) * SECOND_US;
     broker.now_us += has_records ? 0 : q->max_wait_ms * INT64_C(1000);
@@ -269,17 +276,26 @@ static void expect_failure(int code, const char *text)
 
 static const struct rw_fetcher_options plain = {0}, prefetching = {.prefetches = true};
 
+/* A follower cannot prove a gap at the end. */
+static void prefer_followers(void)
+{
+    w.prefers_followers = true;
+    w.logs[1] = "rL..r";
+}
+
 static void each_fault_at_every_request(void **state)
 {
     (void)state;
-    for (int mode = 0; mode < 8; mode++)
+    for (int mode = 0; mode < 16; mode++)
         for (enum fault fault = DISCONNECT; fault < FAULTS; fault++)
             for (int at = 1; at == 1 || at <= w.requests; at++) {
                 begin(mode & 1 ? prefetching : plain, mode & 2);
+                if (mode & 8)
+                    prefer_followers();
                 w.fault = fault;
                 w.fault_from = at;
                 w.fault_to = at + (mode & 4 ? 1 : 0);
-                read_for(15);
+                read_for(mode & 8 ? 30 : 15);
                 assert_int_equal(w.ends, mode & 2 ? N : 0);
                 end_complete(0);
             }
@@ -420,6 +436,47 @@ static void without_an_end_it_waits_for_a_leader(void **state)
     end_complete(0);
 }
 
+static void a_lagging_follower_ends_no_range(void **state)
+{
+    (void)state;
+    for (int64_t start = 0; start <= 7; start += 7) { /* 7 is beyond the follower's end */
+        begin((struct rw_fetcher_options){.read_committed = true}, true);
+        prefer_followers();
+        w.follower_lag = 2;
+        rw_fetcher_seek(w.parts[0], w.next[0] = start, end_of(0));
+        read_for(5);
+        assert_true(w.ends == 0 && w.parts[0]->high_watermark == end_of(0));
+        w.follower_lag = 0;
+        read_to_the_ends();
+        end_complete(0);
+
+        begin(plain, true);
+        prefer_followers();
+        w.follower_lag = 2;
+        rw_fetcher_seek(w.parts[0], w.next[0] = start, end_of(0));
+        expect_failure(start ? RW_E_BROKER : RW_E_TIMEOUT, "to which its leader sends readers");
+        end();
+    }
+}
+
+static void an_isolated_follower_is_left(void **state)
+{
+    (void)state;
+    begin((struct rw_fetcher_options){.never_retries = true}, false);
+    prefer_followers();
+    w.logs[0] = "rr";
+    read_for(5);
+    w.logs[0] = "rrrr";
+    w.logs[1] = "rL..rrr";
+    w.logs[2] = "..rrrr";
+    w.follower_lag = 2;
+    read_for(15);
+    assert_true(w.parts[0]->position == 2 && w.parts[0]->high_watermark == 4);
+    w.follower_lag = 0;
+    read_for(15);
+    end_complete(0);
+}
+
 static void the_options_of_a_mirror(void **state)
 {
     (void)state;
@@ -459,6 +516,8 @@ int main(void)
         cmocka_unit_test(one_partition_fails_alone),
         cmocka_unit_test(damage_a_new_topic_and_the_deadline),
         cmocka_unit_test(without_an_end_it_waits_for_a_leader),
+        cmocka_unit_test(a_lagging_follower_ends_no_range),
+        cmocka_unit_test(an_isolated_follower_is_left),
         cmocka_unit_test(the_options_of_a_mirror),
         cmocka_unit_test(isolation_and_replica),
     };
