@@ -10,6 +10,8 @@
 /* Until it ends: the value that RW_CLOSING_KEY gets then, or RW_RESTORE_INHERITS. */
 #define RW_RESTORE_PENDING_KEY "rollway.restore.pending"
 #define RW_RESTORE_INHERITS    "inherited"
+/* Retention by age counts from this time at the earliest. It stays when the restore ends. */
+#define RW_RESTORE_TIME_KEY "rollway.restore.time.ms"
 /* A mirror is a restore that goes on until the promotion. Until then: the source's brokers. */
 #define RW_MIRROR_SOURCE_KEY "rollway.restore.source"
 /* Its mirror takes all topics of the source, so a promotion of all has to. */

@@ -879,6 +879,10 @@ static const struct rw_config_key table[] = {
     {"rollway.restore.origin", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .doc = "Set by rollway cluster restore: the original topic id and the backup generation."},
+    {"rollway.restore.time.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_RECOVERY,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0", TOPIC(log.restored_ms),
+     .doc = "Set by a restore: its Unix time. No record is deleted because of its age until "
+            "retention.ms after this time."},
     {"rollway.restore.pending", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .doc = "Set while the topic is being restored: the max.message.bytes to apply when the "

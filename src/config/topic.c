@@ -158,6 +158,9 @@ int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own
     /* Its start follows the source's. With other segments, its own retention would pass that. */
     if (rw_is_mirrored(own, n_own))
         ret_config->log.retention_ms = ret_config->log.retention_bytes = NO_LIMIT;
+    /* A restore may take longer than the retention. It sets the time again when it ends. */
+    if (ret_config->log.restored_ms > 0 && rw_is_restoring(own, n_own))
+        ret_config->log.retention_ms = NO_LIMIT;
     return RW_OK;
 }
 

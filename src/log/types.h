@@ -18,6 +18,7 @@ struct rw_log_config {
     int64_t index_interval_bytes; /* index.interval.bytes */
     int64_t retention_ms;         /* retention.ms; -1: for ever */
     int64_t retention_bytes;      /* retention.bytes; -1: no limit */
+    int64_t restored_ms;          /* rollway.restore.time.ms: no record counts as older; 0: none */
     int64_t flush_messages; /* flush.messages: sync at least every N records; see flush policy */
     int64_t flush_ms;       /* flush.ms */
     int64_t file_delete_delay_ms; /* file.delete.delay.ms */
@@ -37,6 +38,12 @@ struct rw_log_config {
     int64_t zeros_ahead_bytes; /* write at most so many zeros ahead of the end of a log that is
                                   synced after small appends; 0: never */
 };
+
+/* The retention.ms that applies now. Restored records stay for a full period, whatever their age. */
+static inline int64_t rw_log_age_max_ms(const struct rw_log_config *c, int64_t now_ms)
+{
+    return c->restored_ms > 0 && now_ms - c->restored_ms <= c->retention_ms ? -1 : c->retention_ms;
+}
 
 /* A piece of one segment file. Holds a reference: the file stays readable, even when retention
  * deletes the segment, until rw_log_range_release(). */

@@ -18,19 +18,23 @@ static inline struct rw_str rw_topic_own_value(const struct rw_meta_topic *t, st
     return rw_own_value(t->configs, t->n_configs, key);
 }
 
+/* By a topic's own settings. */
+static inline bool rw_is_restoring(const struct rw_pair *own, size_t n)
+{
+    return rw_is_being_restored(rw_own_value(own, n, RW_STR_LIT(RW_CLOSING_KEY)),
+                                rw_own_value(own, n, RW_STR_LIT(RW_RESTORE_PENDING_KEY)));
+}
+
 /* t may be NULL. */
 static inline bool rw_topic_is_being_restored(const struct rw_meta_topic *t)
 {
-    return t && rw_is_being_restored(rw_topic_own_value(t, RW_STR_LIT(RW_CLOSING_KEY)),
-                                     rw_topic_own_value(t, RW_STR_LIT(RW_RESTORE_PENDING_KEY)));
+    return t && rw_is_restoring(t->configs, t->n_configs);
 }
 
 /* By a topic's own settings. It is then being restored too. */
 static inline bool rw_is_mirrored(const struct rw_pair *own, size_t n)
 {
-    return rw_own_value(own, n, RW_STR_LIT(RW_MIRROR_SOURCE_KEY)).n > 0 &&
-           rw_is_being_restored(rw_own_value(own, n, RW_STR_LIT(RW_CLOSING_KEY)),
-                                rw_own_value(own, n, RW_STR_LIT(RW_RESTORE_PENDING_KEY)));
+    return rw_own_value(own, n, RW_STR_LIT(RW_MIRROR_SOURCE_KEY)).n > 0 && rw_is_restoring(own, n);
 }
 
 /* From a backup or from the bucket. Their records may name schemas of a registry that is lost. */

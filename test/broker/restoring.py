@@ -242,6 +242,32 @@ def _():
     same(["restored"], values(b.read("t")))
 
 
+@scenario("restored records stay for a retention period, however old they are")
+def _():
+    def write_expired(b, topic):
+        b.create(topic, retention_ms=3600000)
+        b.rollway("produce", topic, "-f", "json", stdin='{"timestamp":1000,"value":"old"}\n')
+
+    def has_checked_retention(b):
+        write_expired(b, "control")
+        until(lambda: b.start_of("control") == 1, "retention does not run")
+
+    old, often = Broker("log.initial.task.delay.ms=3600000"), "log.retention.check.interval.ms=20"
+    write_expired(old, "t")
+    old.rollway("cluster", "backup", "backup")
+    new, rebuilt = Broker(often), Broker(often)
+    restore(new)
+    rebuilt.stop()
+    rebuilt.wipe()
+    rollway("log", "restore", "backup", rebuilt.data)
+    rebuilt.start()
+    for b in new, rebuilt:
+        has_checked_retention(b)
+        same((["old"], "3600000"), (values(b.read("t")), b.configs("t")["retention.ms"]))
+    new.configure("t", rollway_restore_time_ms=1000)
+    until(lambda: new.start_of("t") == 1, "the records outlive the period")
+
+
 @scenario("offsets that no batch can span are skipped in several")
 def _():
     old, far = Broker(), 5 << 30

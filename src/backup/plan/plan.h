@@ -58,6 +58,7 @@ struct rw_present_cluster {
     int32_t n_brokers;
     bool has_cold_storage;
     bool is_copy;                      /* config/ownership.h */
+    bool lacks_restore_time;           /* its brokers are too old for RW_RESTORE_TIME_KEY */
     bool hides_acls;                   /* from this user */
     struct rw_present_topic *topics;   /* one for each saved topic */
     const char *other_topic;           /* one of clients that is not among them; NULL: none */

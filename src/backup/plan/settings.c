@@ -2,6 +2,7 @@
  * The settings of a restored topic. For each key, the first row that fits counts:
  *
  *   the topic has lived on, or has its own value    that stays
+ *   a minimum ISR that was for other replicas       it inherits
  *   the saved topic had its own value               it gets that
  *   it would inherit what the saved one did         it inherits
  *   the brokers here were told another value        it inherits, unless that could cost records
@@ -20,6 +21,8 @@
 #include "config/inherited.h"
 #include "meta/log_topics.h"
 #include "meta/schemas.h"
+
+#define MIN_ISR_KEY "min.insync.replicas"
 
 static const char *const retention_keys[] = {"retention.ms", "retention.bytes"};
 
@@ -44,11 +47,22 @@ static const struct rw_known_setting *find_present(const struct rw_planning *p,
         t->is->exists || t->is->is_replaced ? t->is->settings : p->present->defaults, key);
 }
 
-static bool would_refuse_writes(const struct rw_planned_topic *t, const struct rw_known_setting *k)
+static bool gains_third_replica(const struct rw_planned_topic *t)
+{
+    return t->replicas >= 3 && t->was->replicas < 3;
+}
+
+/* A minimum ISR goes with the number of replicas. Without one, the brokers choose it for that. */
+static bool is_unfit_minimum(const struct rw_planning *p, const struct rw_planned_topic *t,
+                             const struct rw_known_setting *k)
 {
     int64_t n = 0;
-    return rw_str_is(k->key, "min.insync.replicas") && rw_units_parse_int(k->value, &n) &&
-           n > t->replicas;
+    if (!rw_str_is(k->key, MIN_ISR_KEY) || !rw_units_parse_int(k->value, &n))
+        return false;
+    if (k->origin != RW_SETTING_IS_OWN)
+        return k->origin == RW_SETTING_IS_BUILT_IN || n > t->replicas || (n < 2 && t->replicas >= 3);
+    return (n > t->replicas && p->saved->records == RW_RECORDS_ARE_MIRRORED) ||
+           (n < 2 && gains_third_replica(t));
 }
 
 /* Whether the topic needs `had` as its own setting, where it would inherit `here`. */
@@ -57,8 +71,6 @@ static bool needs(const struct rw_planned_topic *t, const struct rw_known_settin
 {
     if (had->origin == RW_SETTING_IS_OWN)
         return true;
-    if (would_refuse_writes(t, had))
-        return false;
     if (!here)
         return had->origin == RW_SETTING_IS_TOLD;
     return !rw_str_eq(here->value, had->value) &&
@@ -106,15 +118,32 @@ static void offer(struct rw_planning *p, struct rw_planned_topic *t,
     const struct rw_str key = had->key;
     if (!may_be_given(p, t, key))
         return;
-    if (p->saved->records == RW_RECORDS_ARE_MIRRORED && would_refuse_writes(t, had))
-        return;
     if (here && here->origin == RW_SETTING_IS_OWN) {
         warn_of_own(p, t, here);
+    } else if (is_unfit_minimum(p, t, had)) {
+        return;
     } else if (!why) {
         rw_planning_set(p, &t->gets, key, had->value);
     } else if (needs(t, had, here)) {
         give_and_tell(p, t, key, had->value, why);
     }
+}
+
+/* The restore brings back the old cluster's dynamic default, which the topic would inherit. */
+static void raise_restored_minimum(struct rw_planning *p, struct rw_planned_topic *t)
+{
+    const struct rw_saved_access *a = &p->saved->access;
+    const struct rw_known_setting *here = find_present(p, t, RW_STR_LIT(MIN_ISR_KEY));
+    if (!gains_third_replica(t) || !here || here->origin != RW_SETTING_IS_TOLD ||
+        !rw_str_is(here->value, "1"))
+        return;
+    for (size_t i = 0; i < t->gets.n; i++)
+        if (rw_str_is(t->gets.at[i].name, MIN_ISR_KEY))
+            return;
+    for (size_t i = 0; i < a->n_resources; i++)
+        if (a->resources[i].type == RW_RESOURCE_BROKER &&
+            rw_str_is(rw_known_own(a->resources[i].settings, MIN_ISR_KEY), "1"))
+            give_and_tell(p, t, here->key, RW_STR_LIT("2"), "because it gets more replicas");
 }
 
 static void offer_all(struct rw_planning *p, struct rw_planned_topic *t)
@@ -125,6 +154,7 @@ static void offer_all(struct rw_planning *p, struct rw_planned_topic *t)
     for (size_t i = 0; i < defaults.n; i++)
         if (!rw_known_find(own, defaults.at[i].key))
             offer(p, t, &defaults.at[i], "which was the old cluster's default");
+    raise_restored_minimum(p, t);
     /* What 0.3.0 has saved does not tell what a topic inherited. Its backups get the limits
      * lifted even where this cluster has none. */
     const enum rw_setting_origin guard =
@@ -142,21 +172,6 @@ static void offer_all(struct rw_planning *p, struct rw_planned_topic *t)
 }
 
 /* ---- records that are copied ---- */
-
-static void warn_of_retention(struct rw_planning *p, const struct rw_planned_topic *t)
-{
-    const struct rw_known_setting *here = find_present(p, t, RW_STR_LIT("retention.ms"));
-    const int64_t age_ms = p->present->now_ms - p->saved->time_ms;
-    struct rw_str value = here ? here->value : rw_saved_setting(p->saved, t->was, "retention.ms");
-    int64_t retention_ms = -1;
-    for (size_t i = 0; i < t->gets.n; i++)
-        if (rw_str_is(t->gets.at[i].name, "retention.ms"))
-            value = t->gets.at[i].value;
-    if (!rw_str_is(rw_saved_setting(p->saved, t->was, "cleanup.policy"), "compact") &&
-        rw_units_parse_int(value, &retention_ms) && retention_ms >= 0 && age_ms > retention_ms / 2)
-        rw_planning_warn(p, "%s: its retention will delete %s of these records; see --keep-expired",
-                         t->is->name, age_ms > retention_ms ? "all" : "many");
-}
 
 /* Closing the topic hides this setting, so the mark carries it to the run that opens the topic. */
 static struct rw_str choose_largest_batch(const struct rw_planning *p,
@@ -218,7 +233,7 @@ void rw_planning_open_topic(struct rw_planning *p, size_t topic)
 /* How this cluster stores a topic is its operator's matter, and so are further masks. */
 static bool is_followed(const struct rw_planning *p, const struct rw_known_setting *had)
 {
-    static const char *const local[] = {"remote.", "local.retention.", "min.insync.replicas",
+    static const char *const local[] = {"remote.", "local.retention.", MIN_ISR_KEY,
                                         "rollway.search", "rollway.pressure."};
     for (size_t i = 0; i < RW_COUNT(local); i++)
         if (rw_text_begins(had->key, local[i]))
@@ -353,6 +368,13 @@ static void keep_settings_of_replaced(struct rw_planning *p, struct rw_planned_t
     }
 }
 
+static void restart_retention(struct rw_planning *p, struct rw_planned_topic *t)
+{
+    if (!p->present->lacks_restore_time)
+        rw_planning_set(p, &t->gets, RW_STR_LIT(RW_RESTORE_TIME_KEY),
+                        rw_str(rw_planning_text(p, "%" PRId64, p->present->now_ms)));
+}
+
 void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
 {
     struct rw_planned_topic *t = &p->plan.topics[topic];
@@ -370,8 +392,9 @@ void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
         name_objects(p, t, RW_STARTS_KEY, rw_objects_starts(t->was, NULL, p->arena));
     if (catches_up)
         raise_retention(p, t);
+    if (is_copied ? t->offsets > 0 && rw_topic_is_written(t) : is_new)
+        restart_retention(p, t);
     if (is_copied && rw_topic_is_written(t)) {
-        warn_of_retention(p, t);
         close_topic(p, t, p->saved, t->was->id);
     } else if (is_new && t->was->completed_from) {
         close_topic(p, t, t->was->completed_from, t->was->completed_id);

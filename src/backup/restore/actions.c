@@ -1,6 +1,7 @@
 /* Carries out the actions of a plan. The larger ones have files of their own. */
 #include "backup/restore/steps.h"
 
+#include <inttypes.h>
 #include "admin/access.h"
 #include "admin/restoring.h"
 #include "admin/topics.h"
@@ -131,22 +132,26 @@ static int create_topic(struct rw_restore *r, const struct rw_action *action,
     return rc;
 }
 
-/* A limit that was set since the plan was made has become the pending value. */
+/* A limit that was set since the plan was made has become the pending value. The retention of the
+ * restored records begins now. */
 static int open_topic(struct rw_restore *r, const struct rw_action *action, struct rw_arena *arena)
 {
-    struct rw_str key = RW_STR_LIT(RW_RESTORE_PENDING_KEY);
-    const struct rw_settings_query query = {action->of, &key, 1};
+    struct rw_str keys[] = {RW_STR_LIT(RW_RESTORE_PENDING_KEY), RW_STR_LIT(RW_RESTORE_TIME_KEY)};
+    const struct rw_settings_query query = {action->of, keys, RW_COUNT(keys)};
     const struct rw_describe_configs_response_resource *now = NULL;
     const int rc = rw_admin_ask_settings(r->caller->admin, RW_ANY_NODE, query, arena, &now);
     if (rc)
         return rc;
     const struct rw_str pending = rw_settings_value(now, RW_RESTORE_PENDING_KEY);
+    const int64_t now_ms = rw_wall_ms(rw_restore_cluster(r)->env->clock);
     struct rw_pair settings[] = {{RW_STR_LIT(RW_CLOSING_KEY),
                                   rw_str_is(pending, RW_RESTORE_INHERITS) ? RW_STR_NULL : pending},
-                                 {key, RW_STR_NULL}};
+                                 {keys[0], RW_STR_NULL},
+                                 {keys[1], rw_str(rw_arena_printf(arena, "%" PRId64, now_ms))}};
+    const size_t n = RW_COUNT(settings) - (rw_settings_number(now, RW_RESTORE_TIME_KEY, 0) == 0);
     struct rw_action opening = *action;
     if (pending.n > 0)
-        opening.settings = (struct rw_planned_settings){settings, RW_COUNT(settings), true};
+        opening.settings = (struct rw_planned_settings){settings, n, true};
     return rw_restore_configure(r, &opening, arena);
 }
 

@@ -136,7 +136,7 @@ static int64_t start_by_rows(const struct rw_partition *p, int64_t now_ms)
                                                            .local_start = p->part.local_start,
                                                            .local_bytes = rw_partition_bytes(p),
                                                            .bytes_max = c->retention_bytes,
-                                                           .age_max_ms = c->retention_ms,
+                                                           .age_max_ms = rw_log_age_max_ms(c, now_ms),
                                                            .now_ms = now_ms});
 }
 

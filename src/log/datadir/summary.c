@@ -95,7 +95,7 @@ bool rw_log_summary_is_due(const struct rw_log_summary *s, const struct rw_log_c
     const uint64_t limit = (uint64_t)config->retention_bytes;
     bool too_large =
         config->retention_bytes >= 0 && s->bytes > limit && s->oldest_bytes <= s->bytes - limit;
-    return too_large || (config->retention_ms >= 0 && s->oldest_ms < now_ms &&
+    return too_large || (rw_log_age_max_ms(config, now_ms) >= 0 && s->oldest_ms < now_ms &&
                          now_ms - s->oldest_ms > config->retention_ms);
 }
 

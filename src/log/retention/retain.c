@@ -95,8 +95,8 @@ bool rw_log_is_too_large(const struct rw_log *log, int64_t below)
 
 static int64_t expired_before_ms(const struct rw_log *log, int64_t now_ms)
 {
-    return log->config.retention_ms < 0 || now_ms < 0 ? INT64_MIN
-                                                      : now_ms - log->config.retention_ms;
+    const int64_t age_max_ms = now_ms < 0 ? -1 : rw_log_age_max_ms(&log->config, now_ms);
+    return age_max_ms < 0 ? INT64_MIN : now_ms - age_max_ms;
 }
 
 /* INT64_MAX while only an index vouches for it. */

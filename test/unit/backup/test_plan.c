@@ -340,6 +340,49 @@ static void an_inherited_value_yields_unless_that_costs_records(void **state)
         }
 }
 
+static void a_minimum_isr_of_fewer_replicas_is_not_carried_over(void **state)
+{
+    (void)state;
+    static const char key[] = "min.insync.replicas";
+    static const struct {
+        int32_t had_replicas;
+        enum rw_setting_origin origin;
+        const char *had, *gets;
+    } cases[] = {{1, OWN, "1", NULL},      {3, OWN, "1", "1"},   {1, TOLD, "1", NULL},
+                 {1, BUILT_IN, "1", NULL}, {3, TOLD, "3", "3"}, {2, OWN, "2", "2"}};
+    for (size_t i = 0; i < RW_COUNT(cases); i++) {
+        begin(RW_RECORDS_ARE_COPIED);
+        m.was.replicas = cases[i].had_replicas;
+        m.args.replicas = 3;
+        set(cases[i].origin == OWN ? &m.was.settings : &m.saved.defaults, key, cases[i].had,
+            cases[i].origin);
+        set(&m.present.defaults, key, "2", BUILT_IN);
+        assert_true(restore(ALL) == RW_TOPIC_CREATED && has(key, cases[i].gets));
+    }
+    begin(RW_RECORDS_ARE_COPIED);
+    m.was.replicas = 1;
+    m.args.replicas = 3;
+    set(&m.saved.access.resources->settings, key, "1", OWN);
+    set(&m.present.defaults, key, "1", TOLD);
+    assert_true(restore(ALL) == RW_TOPIC_CREATED && has(key, "2"));
+}
+
+static void retention_counts_from_the_restore(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < RW_COUNT(sources); i++) {
+        begin(sources[i]);
+        m.present.now_ms = 500;
+        assert_true(restore(ALL) == RW_TOPIC_CREATED && has(RW_RESTORE_TIME_KEY, "500"));
+    }
+    begin(RW_RECORDS_ARE_COPIED);
+    m.present.now_ms = 500;
+    m.present.lacks_restore_time = true;
+    assert_int_equal(restore(ALL), RW_TOPIC_REFUSED);
+    m.args.keeps_expired = true;
+    assert_true(restore(ALL) == RW_TOPIC_CREATED && has(RW_RESTORE_TIME_KEY, NULL));
+}
+
 static void a_copy_gets_the_acls_of_its_original_and_no_positions(void **state)
 {
     (void)state;
@@ -465,6 +508,8 @@ int main(void)
         cmocka_unit_test(an_empty_topic_keeps_its_settings_and_is_told_of_its_replicas),
         cmocka_unit_test(records_that_cannot_be_compared_need_the_recorded_origin),
         cmocka_unit_test(an_inherited_value_yields_unless_that_costs_records),
+        cmocka_unit_test(a_minimum_isr_of_fewer_replicas_is_not_carried_over),
+        cmocka_unit_test(retention_counts_from_the_restore),
         cmocka_unit_test(a_copy_gets_the_acls_of_its_original_and_no_positions),
         cmocka_unit_test(positions_go_back_where_a_topic_is_only_in_the_earlier_source),
         cmocka_unit_test(only_a_later_topic_of_the_bucket_replaces_the_saved_one),
