@@ -63,6 +63,20 @@ def interrupt_replacing(b):
     return late
 
 
+@scenario("--replace aborts a transaction that stays open in the closed topic, and no other")
+def _():
+    b = delete_after_backup(Broker(*FEW))
+    b.create("other")
+    elsewhere = Producer(b, "elsewhere")
+    elsewhere.init()
+    elsewhere.write("other", 0, b"open")
+    run, late = begin_replacing(b)
+    same(0, run.wait(), text_of("out"))
+    assert "aborted the transaction of late" in text_of("out"), text_of("out")
+    same(("PRODUCER_FENCED", "NONE"), (late.end(True), elsewhere.end(True)))
+    check_restored(b)
+
+
 @scenario("--replace finds the deleted topic behind a later backup, and preserves its namesake")
 def _():
     b = delete_after_backup(Secured(*FEW, anonymous_admin=True))

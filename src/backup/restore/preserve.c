@@ -17,13 +17,14 @@
 #include "client/admin/one_topic.h"
 #include "client/consumer.h"
 
-enum { PASSES_MAX = 4 };
+enum { PASSES_MAX = 4, COMMIT_US = 10000000 };
 
 struct preserving {
     struct rw_admin *admin;
     struct rw_topic *from, *to;
     int32_t partition;
-    int64_t sealed_at; /* -1: not yet */
+    int64_t sealed_at;   /* -1: not yet */
+    int64_t abort_at_us; /* until then, open transactions may end by themselves */
     struct rw_batcher batcher;
     struct rw_batch_writer writer;
     struct rw_write_partition out;
@@ -84,17 +85,34 @@ static int seal(struct preserving *p)
     return rc;
 }
 
-/* An open transaction may still commit. Its timeout bounds the wait. */
+/* Without the permission, the transaction's timeout ends the wait. */
+static int abort_transactions(struct preserving *p, int64_t *next_us)
+{
+    const int64_t now_us = rw_cluster_now(p->admin->cluster);
+    if (now_us < *next_us)
+        return RW_OK;
+    *next_us = now_us + COMMIT_US;
+    const int rc = rw_restore_abort_blocking_txns(p->admin, p->from, p->partition);
+    if (rc && rc != RW_E_CANCELED)
+        rw_admin_tell(p->admin, "the transaction cannot be aborted (%s); see rollway txn abort",
+                      p->admin->err->text);
+    return rc == RW_E_CANCELED ? rc : RW_OK;
+}
+
+/* An open transaction may still commit, if it has sent all its records. */
 static int await_transactions(struct preserving *p)
 {
+    int64_t abort_at_us = p->abort_at_us;
     for (struct rw_retry retry = rw_retry(p->admin->cluster, RW_UNTIL_THE_DEADLINE);;) {
         int64_t stable = 0;
-        const int rc = list_offset(p, p->from, RW_OFFSET_LATEST, true, &stable);
+        int rc = list_offset(p, p->from, RW_OFFSET_LATEST, true, &stable);
         if (rc || stable >= p->sealed_at)
             return rc;
         if (retry.pauses == 0)
             rw_admin_tell(p->admin, "waiting for an open transaction in %s-%d", p->from->name,
                           p->partition);
+        if ((rc = abort_transactions(p, &abort_at_us)) != RW_OK)
+            return rc;
         if (!rw_retry_again(&retry))
             return rw_client_fail(p->admin->err, retry.code, "%s-%d still has an open transaction",
                                   p->from->name, p->partition);
@@ -145,7 +163,7 @@ static int copy_partitions(struct preserving *p, const struct rw_present_topic *
 int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topic *from,
                                 const struct rw_present_topic *to)
 {
-    struct preserving p = {a, .batcher = {.take = write_batch, .err = a->err}};
+    struct preserving p = {a, .abort_at_us = rw_cluster_now(a->cluster) + COMMIT_US, .batcher = {.take = write_batch, .err = a->err}};
     int rc = RW_OK;
     rw_builder_init(&p.batcher.builder);
     rw_batch_writer_init(&p.writer, a->cluster);

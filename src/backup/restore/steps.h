@@ -106,6 +106,9 @@ RW_MUST int rw_restore_has_copy_of(struct rw_restore *r, const char *topic, stru
 /* preserve.c */
 RW_MUST int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topic *from,
                                         const struct rw_present_topic *to);
+/* blocking_txns.c: those that have records in the partition, if this user may describe them. */
+RW_MUST int rw_restore_abort_blocking_txns(struct rw_admin *a, const struct rw_topic *t,
+                                           int32_t partition);
 /* take_up.c */
 RW_MUST int rw_restore_take_up(struct rw_restore *r, size_t topic);
 RW_MUST int rw_restore_check_holes(struct rw_restore *r);
