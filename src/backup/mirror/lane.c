@@ -50,7 +50,7 @@ static void note_end(struct rw_copy *c, int64_t end, int64_t stable_end, int64_t
     struct rw_copy_progress *p = &c->progress;
     if (end > p->end || end >= stable_end) {
         p->stop = c->transcript.stop;
-        p->trouble_ms = 0;
+        p->failing_since_ms = 0;
     }
     p->end = end;
     if (end < c->stable_end && end < stable_end)

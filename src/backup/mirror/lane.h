@@ -21,8 +21,8 @@ struct rw_copy_progress {
     int64_t end;        /* stored, and known to be the source's beginning; -1: not known yet */
     int64_t current_ms; /* the copy has all that was committed before; 0: not known yet */
     enum rw_mirror_stop stop;
-    int64_t trouble_ms; /* since when it fails, with these words; 0: it does not */
-    char trouble[RW_LANE_TEXT_SIZE];
+    int64_t failing_since_ms; /* since when it fails, with these words; 0: it does not */
+    char error[RW_LANE_TEXT_SIZE];
     int64_t skipped; /* offsets that the source deleted before they were copied */
     char gap[80];    /* the latest of them, in words */
 };

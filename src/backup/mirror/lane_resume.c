@@ -27,9 +27,9 @@ void rw_lane_interrupt(struct rw_lane *l, struct rw_copy *c, const char *why)
     rw_lanes_lock(l->shared);
     c->progress.stop = stop ? stop : c->progress.stop;
     if (why) {
-        c->progress.trouble_ms =
-            c->progress.trouble_ms ? c->progress.trouble_ms : rw_lane_wall_ms(l);
-        (void)snprintf(c->progress.trouble, RW_LANE_TEXT_SIZE, "%.*s", RW_LANE_TEXT_SIZE - 1, why);
+        c->progress.failing_since_ms =
+            c->progress.failing_since_ms ? c->progress.failing_since_ms : rw_lane_wall_ms(l);
+        (void)snprintf(c->progress.error, RW_LANE_TEXT_SIZE, "%.*s", RW_LANE_TEXT_SIZE - 1, why);
     }
     rw_lanes_unlock(l->shared);
 }

@@ -99,7 +99,7 @@ static const char *list_diverged(struct rw_mirror *m, const struct rw_followed *
     struct rw_buf list = {0};
     for (int32_t i = 0; i < f->n; i++) {
         const struct rw_copy_progress p = rw_followed_progress(m, f->copies[i]);
-        const bool matches = p.end >= 0 && !p.stop && !p.trouble_ms;
+        const bool matches = p.end >= 0 && !p.stop && !p.failing_since_ms;
         if (rw_mirror_stop_is_divergence(p.stop) || (f->copies[i]->rules.has_diverged && !matches))
             rw_buf_printf(&list, list.n > 0 ? ",%d" : "%d", i);
     }

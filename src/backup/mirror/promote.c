@@ -104,8 +104,8 @@ static const char *find_obstacle(struct rw_promotion *p, const struct rw_mirror 
         return "the copy is behind";
     const struct rw_copy_progress progress = rw_followed_progress(m, laggard);
     return rw_arena_printf(p->arena, "%s-%d lacks records: %s", laggard->topic, laggard->index,
-                           progress.trouble_ms
-                               ? progress.trouble
+                           progress.failing_since_ms
+                               ? progress.error
                                : "it is behind, or the source has an open transaction");
 }
 
@@ -210,7 +210,7 @@ static bool has_unchecked_copy(const struct rw_mirror *m)
         const struct rw_followed *f = rw_followed_of(it);
         for (int32_t i = 0; i < f->n; i++) {
             const struct rw_copy_progress progress = rw_followed_progress(m, f->copies[i]);
-            if (progress.end < 0 && !progress.stop && !progress.trouble_ms)
+            if (progress.end < 0 && !progress.stop && !progress.failing_since_ms)
                 return true;
         }
     }

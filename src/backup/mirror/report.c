@@ -9,7 +9,7 @@
 
 enum {
     FORGETS_MS = 120000, /* what no round has said for so long */
-    TROUBLE_MS = 10000,  /* an election is no fault */
+    FAILING_MS = 10000,  /* an election is no fault */
     HELD_MS = 30000
 };
 
@@ -217,9 +217,8 @@ void rw_round_tell_stalls(struct rw_mirror *m)
             if (p.stop)
                 rw_restore_fault(&m->once, RW_MIRROR_ANEW_HINT, "%s-%d is stopped: %s", f->topic, i,
                                  rw_mirror_stop_text(p.stop));
-            else if (p.trouble_ms && now_ms - p.trouble_ms > TROUBLE_MS)
-                rw_restore_fault(&m->once, NULL, "a partition of %s waits: %s", f->topic,
-                                 p.trouble);
+            else if (p.failing_since_ms && now_ms - p.failing_since_ms > FAILING_MS)
+                rw_restore_fault(&m->once, NULL, "a partition of %s waits: %s", f->topic, p.error);
         }
     }
     if (m->args.no_groups || now_ms - m->positions_ms < HELD_MS || m->stored == m->round)

@@ -21,7 +21,7 @@ static bool propose_starts(struct rw_mirror *m)
             struct rw_copy *c = f->copies[i];
             const struct rw_copy_progress p = rw_followed_progress(m, c);
             const bool stays =
-                c->rules.keeps_start || p.stop || p.trouble_ms || p.end < c->source_start;
+                c->rules.keeps_start || p.stop || p.failing_since_ms || p.end < c->source_start;
             c->next_start = stays ? -1 : c->source_start;
             is_due |= c->next_start > f->planned->is->starts[i];
         }
