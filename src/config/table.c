@@ -910,6 +910,10 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .doc = "Set while the topic is mirrored: the partitions whose copy has records that the "
             "source has lost."},
+    {"rollway.restore.epochs", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_RECOVERY,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .doc = "Set while the topic is mirrored: for each partition, the source's leader epoch in "
+            "which the copy last matched."},
     {"rollway.restore.current.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_RECOVERY,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0",
      .doc = "Set by rollway cluster mirror: the time up to which the source's tombstones have "

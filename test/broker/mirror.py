@@ -20,6 +20,7 @@ from kit.logins import PLAIN_MODULE
 from kit.mirror import Mirror, abort_a_record
 from kit.process import adopt, options
 from kit.relay import Relay
+from kit.requests import OF_TOPIC
 from kit.schemas import answered, record, register
 from kit.secured import Secured
 from kit.txn_requests import Producer
@@ -257,6 +258,22 @@ def _():
     same((numbered("a", 5) + ["lost"], -1), (values(new.read("t")), position(new)))
 
 
+@scenario("a gap after a leader change stops a partition whose source can lose records")
+def _():
+    old, new = two_brokers()
+    mirror = caught_up(old, new)
+    key = "rollway.restore.epochs"
+    mirror.until(lambda: new.describe(OF_TOPIC, "t", [key])[1][key]["value"], "no epoch is stored")
+    mirror.stop()
+    old.kill()
+    os.truncate(f"{old.data}/t-0/{0:020}.log", 0)
+    old.start()
+    old.write("t", numbered("other", 9))
+    old.delete_records("t", 0, 7)
+    is_stopped(mirror, "may have been truncated")
+    same(numbered("a", 5), values(new.read("t")))
+
+
 @scenario("retention that overtakes the mirror leaves a gap, which mirror and promote report")
 def _():
     old, new = two_brokers()
@@ -306,7 +323,10 @@ def _():
     for topic in "test-1", "__amazon_msk_canary":
         old.create(topic)
     set_position(old, 0)
-    mirror = caught_up(old, new, "--exclude", "*t-*", "--exclude", "d*i")
+    assert "'d*i' matches no topic" in new.rollway(
+        "cluster", "mirror", "--from", old.address, "--exclude", "*t-*,d*i", status=2)
+    same([], list(new.topics()))
+    mirror = caught_up(old, new, "--exclude", "*t-*")
     mirror.until(lambda: position(new) == 0, "the committed offset does not follow")
     # A round may replace the commit just after it has looked for one.
     mirror.until(lambda: set_position(new, 3) or "group g has another" in text_of(mirror.output),
@@ -314,6 +334,9 @@ def _():
     for words in ("test-1, which is excluded", "flush.messages=9 of t", "replicas=2 of t",
                   "default unclean", "drill has unclean"):
         mirror.says(words)
+    mirror.stop()
+    old.delete("test-1")
+    mirror.start()
     promote(new, "drill")
     old.configure("t", max_message_bytes=78)  # closes the source
     assert "drill was promoted earlier" in warnings_of_promotion(new)

@@ -75,7 +75,7 @@ static void add_copy(struct rw_mirror *m, struct rw_followed *f, const struct rw
                           .source_id = t->was->id,
                           .target_id = t->is->id,
                           .since_ms = rw_mirror_now_ms(m),
-                          .progress.end = -1};
+                          .progress = {.end = -1, .epoch = -1}};
     (void)snprintf(c->topic, sizeof(c->topic), "%s", f->topic);
     f->copies[f->n++] = c;
     m->shared.n_copies++;
@@ -102,6 +102,9 @@ static void follow(struct rw_mirror *m, const struct rw_planned_topic *t)
 {
     const struct rw_mirror_rules rules = rules_of(m->round, t);
     struct rw_followed *f = find_or_add(m, t);
+    const struct rw_known_setting *unclean = rw_known_find(
+        rw_seen_topic(&m->round->there, t->was->name)->settings, RW_STR_LIT(RW_UNCLEAN_KEY));
+    struct rw_str epochs = rw_known_own(t->is->settings, RW_MIRROR_EPOCHS_KEY);
     f->planned = t;
     rw_lanes_lock(&m->shared);
     while (f->n < t->is->n_partitions)
@@ -113,6 +116,9 @@ static void follow(struct rw_mirror *m, const struct rw_planned_topic *t)
         c->rules = rules;
         c->rules.safe_ms = safe_ms;
         c->rules.has_diverged = rw_mirror_is_marked_diverged(t->is->settings, i);
+        c->stored_epoch = rw_mirror_next_epoch(&epochs);
+        c->can_lose_records =
+            t->was->replicas == 1 || (unclean && rw_str_is(unclean->value, "true"));
         c->earlier_start = c->source_start;
         c->source_start = was->start;
         c->source_end = was->end >= 0 ? was->end : c->source_end;

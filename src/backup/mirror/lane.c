@@ -53,6 +53,7 @@ static void note_end(struct rw_copy *c, int64_t end, int64_t stable_end, int64_t
         p->failing_since_ms = 0;
     }
     p->end = end;
+    p->epoch = c->from_epoch;
     if (end < c->stable_end && end < stable_end)
         return;
     p->current_ms = end >= stable_end ? asked_ms : c->stable_ms;

@@ -20,6 +20,7 @@ enum { RW_LANES = 4, RW_LANE_TEXT_SIZE = 256 };
 struct rw_copy_progress {
     int64_t end;        /* stored, and known to be the source's beginning; -1: not known yet */
     int64_t current_ms; /* the copy has all that was committed before; 0: not known yet */
+    int32_t epoch;      /* the source's leader epoch in which it last matched; -1: not known yet */
     enum rw_mirror_stop stop;
     int64_t failing_since_ms; /* since when it fails, with these words; 0: it does not */
     char error[RW_LANE_TEXT_SIZE];
@@ -44,11 +45,14 @@ struct rw_copy {
     /* Under the lock. Only the lane writes `progress`. */
     struct rw_mirror_rules rules;
     struct rw_copy_progress progress;
-    bool is_dropped; /* no round touches it again */
+    int32_t stored_epoch;  /* as progress.epoch, from the copy's settings */
+    bool can_lose_records; /* the source has one replica, or allows unclean elections */
+    bool is_dropped;       /* no round touches it again */
 
     /* The lane's. */
     struct rw_transcript transcript;
     struct rw_fetch_partition *from; /* NULL: it is interrupted */
+    int32_t from_epoch;              /* a leader change interrupts it */
     struct rw_write_partition to;
     bool is_fetched; /* the response that is being written covers it, with so many bytes */
     size_t fetched_bytes;

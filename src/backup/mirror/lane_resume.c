@@ -151,6 +151,18 @@ static int record_gap(struct rw_lane *l, struct rw_copy *c)
     return RW_OK;
 }
 
+/* A log loses committed records only when its leader epoch changes. Once the source has deleted
+ * the offsets in question, its epochs no longer show whether it has. */
+static bool may_be_truncated(const struct rw_lane *l, const struct rw_copy *c)
+{
+    rw_lanes_lock(l->shared);
+    const bool is_known = c->progress.epoch >= 0 || c->stored_epoch >= 0;
+    const bool result = c->can_lose_records && is_known && c->from_epoch != c->progress.epoch &&
+                        c->from_epoch != c->stored_epoch;
+    rw_lanes_unlock(l->shared);
+    return result;
+}
+
 /* Returns why it has failed, or NULL. */
 static const char *resume_copy(struct resuming *r, int i)
 {
@@ -168,6 +180,8 @@ static const char *resume_copy(struct resuming *r, int i)
         return l->target->err->text;
     if (!reach_leader(l, &r->source, c))
         return l->source->err->text;
+    c->from_epoch = r->source.ends[i].topic->partitions[c->index].leader_epoch;
+    c->transcript.may_be_truncated = may_be_truncated(l, c);
     c->transcript.end = has.end;
     rw_transcript_resume(&c->transcript, start, end, rw_lane_wall_ms(l));
     if (record_gap(l, c))

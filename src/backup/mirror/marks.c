@@ -1,13 +1,16 @@
 /* What a mirror records in the settings of its copies, for the promotion and for its own restart:
- * the source's brokers, the excluded topics, and the partitions that have diverged. */
+ * the source's brokers, the excluded topics, the leader epochs, and the partitions that have
+ * diverged. */
 #include "backup/mirror/round.h"
 
 #include <stdio.h>
 #include "backup/mirror/name_list.h"
+#include "base/units.h"
 #include "client/admin/configure.h"
 
 enum { BROKERS_MAX = 50 };          /* twice as many addresses still fit into a setting */
 enum { DIVERGED_BYTES_MAX = 4000 }; /* a longer list becomes *, for all partitions */
+enum { EPOCHS_BYTES_MAX = 30000 };  /* those of further partitions are not stored */
 
 /* Kafka lists its brokers in random order, and each round has to choose the same ones. */
 static bool is_recorded(const struct rw_cluster *c, const struct rw_node *node)
@@ -75,14 +78,56 @@ static int store_patterns(struct rw_mirror *m, struct rw_setting_change *changes
     return RW_OK;
 }
 
+int32_t rw_mirror_next_epoch(struct rw_str *list)
+{
+    int64_t epoch = -1;
+    return list->n > 0 && rw_units_parse_int(rw_text_cut(list, ','), &epoch) ? (int32_t)epoch : -1;
+}
+
+/* An empty copy matches in any epoch. One that is failing or stopped leaves the stored epoch, which
+ * a second mirror may have advanced. */
+static const char *list_epochs(struct rw_mirror *m, const struct rw_followed *f)
+{
+    const struct rw_topic *source = rw_seen_topic(&m->round->there, f->topic)->there;
+    struct rw_buf list = {0};
+    for (int32_t i = 0; i < f->n && list.n < EPOCHS_BYTES_MAX; i++) {
+        const struct rw_copy_progress p = rw_followed_progress(m, f->copies[i]);
+        int32_t epoch = f->copies[i]->stored_epoch;
+        if (p.epoch >= 0 && !p.stop && !p.failing_since_ms)
+            epoch = p.epoch;
+        else if (epoch < 0 && f->planned->is->ends[i] == 0 && i < source->n_partitions)
+            epoch = source->partitions[i].leader_epoch;
+        rw_buf_printf(&list, i > 0 ? ",%d" : "%d", epoch);
+    }
+    const char *text = rw_arena_cstr(&m->round->restore.arena, rw_str(rw_buf_cstr(&list)));
+    rw_buf_deinit(&list);
+    return text;
+}
+
+/* Brokers of 0.6.0 do not know the setting. */
+static int store_epochs(struct rw_mirror *m, struct rw_setting_change *changes)
+{
+    const struct rw_str key = RW_STR_LIT(RW_MIRROR_EPOCHS_KEY);
+    int32_t n = 0;
+    RW_LIST_EACH (it, &m->all_followed) {
+        const struct rw_followed *f = rw_followed_of(it);
+        const struct rw_known_setting *stored = rw_known_find(f->planned->is->settings, key);
+        const char *list = stored ? list_epochs(m, f) : NULL;
+        if (list && !rw_str_is(stored->value, list))
+            changes[n++] = rw_setting_becomes(RW_OF_TOPIC(f->topic), key, rw_str(list));
+    }
+    return rw_admin_apply_changes(&m->target, changes, n, &m->round->restore.arena);
+}
+
 int rw_round_store_marks(struct rw_mirror *m)
 {
     struct rw_restore *r = &m->round->restore;
     if (m->promotes)
         return RW_OK;
     struct rw_setting_change *changes = rw_restore_array(r, m->followed.n, sizeof(*changes));
-    const int rc = store_brokers(m, changes);
-    return rc || m->args.n_topics > 0 ? rc : store_patterns(m, changes);
+    int rc = store_brokers(m, changes);
+    rc = rc || m->args.n_topics > 0 ? rc : store_patterns(m, changes);
+    return rc ? rc : store_epochs(m, changes);
 }
 
 bool rw_mirror_is_marked_diverged(struct rw_known_settings topic, int32_t partition)

@@ -1,6 +1,7 @@
 /* The course of a round. */
 #include "backup/mirror/round.h"
 
+#include "backup/mirror/name_list.h"
 #include "base/mem.h"
 #include "base/order.h"
 
@@ -77,6 +78,37 @@ static void find_if_over(struct rw_mirror *m)
     m->is_over = round->has_promoted && !has_work;
 }
 
+static bool matches_any(const struct rw_cluster *c, struct rw_str pattern)
+{
+    for (int i = 0; i < c->n_topics; i++)
+        if (c->topics[i]->error != RW_KERR_UNKNOWN_TOPIC_OR_PARTITION &&
+            rw_mirror_pattern_matches(pattern, c->topics[i]->name))
+            return true;
+    return false;
+}
+
+/* A misspelled pattern would copy what has to stay behind. One that a copy has recorded did match
+ * once, and must not keep the mirror from restarting after those topics are deleted. */
+static int check_patterns(struct rw_mirror *m)
+{
+    const struct rw_seen_topics *here = &m->round->here;
+    for (struct rw_str rest = rw_str(m->given_patterns); rest.n > 0;) {
+        const struct rw_str pattern = rw_text_cut(&rest, ',');
+        bool is_known =
+            matches_any(m->source.cluster, pattern) || matches_any(m->target.cluster, pattern);
+        for (size_t i = 0; !is_known && i < here->n; i++)
+            is_known = rw_name_list_covers(
+                rw_known_own(here->at[i].settings, RW_MIRROR_EXCLUDE_KEY), pattern);
+        if (!is_known)
+            return rw_admin_refuse(
+                &m->target, RW_E_INVAL,
+                "correct or remove it; a pattern matches whole names, and only * "
+                "is special in it",
+                "--exclude '%.*s' matches no topic", pattern.n, pattern.p);
+    }
+    return RW_OK;
+}
+
 static int check_at_start(struct rw_mirror *m)
 {
     for (int i = 0; i < m->args.n_topics; i++) {
@@ -129,7 +161,7 @@ int rw_mirror_plan(struct rw_mirror *m)
     /* Cached settings are never written: a promotion or another mirror may have seen newer ones. */
     if (!rc && uses_cache && writes_settings(&m->round->restore.plan))
         rc = plan_round(m, NULL);
-    if (rc || m->is_over)
+    if (rc || m->is_over || (!m->has_planned && (rc = check_patterns(m)) != RW_OK))
         return rc;
     rw_round_tell_plan(m);
     rc = m->has_planned || m->promotes ? RW_OK : check_at_start(m);

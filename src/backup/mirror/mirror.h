@@ -27,6 +27,7 @@ struct rw_mirror {
     struct rw_cluster *source_cluster;
     const char *from; /* those of its brokers that the user has named */
     struct rw_restore_args args;
+    const char *given_patterns; /* those of args.excluded that this command was given; or NULL */
     bool promotes;
 
     struct rw_lane lanes[RW_LANES]; /* the caller runs them, after rw_mirror_init() */

@@ -4,6 +4,7 @@
  */
 #include "backup/mirror/round.h"
 
+#include <inttypes.h>
 #include "backup/mirror/name_list.h"
 #include "backup/mirror/reader.h"
 #include "base/assert.h"
@@ -325,14 +326,26 @@ int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 
 /* ---- opening ---- */
 
+/* Its retention was suspended, and would now delete records that the source no longer serves, or
+ * that it keeps only because it was restored. Such a topic counts as restored. */
+static bool needs_full_retention(const struct rw_promotion *p, const struct rw_mirror *m,
+                                 const struct rw_seen_topic *t)
+{
+    const struct rw_seen_topic *was =
+        m->round ? rw_seen_topic(&m->round->there, t->there->name) : NULL;
+    return p->obstacle || !was || rw_known_own(was->settings, RW_RESTORE_TIME_KEY).n > 0;
+}
+
 /* The origin and the time stay, by which a mirror knows that the topic was promoted. */
 int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
 {
-    static const char *const marks[] = {RW_RESTORE_PENDING_KEY, RW_MIRROR_SOURCE_KEY,
-                                        RW_MIRROR_ALL_KEY,      RW_MIRROR_EXCLUDE_KEY,
-                                        RW_MIRROR_GAP_KEY,      RW_MIRROR_DIVERGED_KEY};
+    static const char *const marks[] = {
+        RW_RESTORE_PENDING_KEY, RW_MIRROR_SOURCE_KEY,   RW_MIRROR_ALL_KEY,   RW_MIRROR_EXCLUDE_KEY,
+        RW_MIRROR_GAP_KEY,      RW_MIRROR_DIVERGED_KEY, RW_MIRROR_EPOCHS_KEY};
+    const struct rw_str time_key = RW_STR_LIT(RW_RESTORE_TIME_KEY);
+    const char *now = rw_arena_printf(p->arena, "%" PRId64, rw_mirror_now_ms(m));
     struct rw_setting_change *changes =
-        rw_admin_rows(p->arena, (int32_t)((1 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
+        rw_admin_rows(p->arena, (int32_t)((2 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
     struct rw_arena scratch = {0};
     int32_t n = 0;
     for (const struct rw_seen_topic *t = p->seen.at; t < p->seen.at + p->seen.n; t++) {
@@ -344,8 +357,11 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
         if (rw_known_are_mirroring(t->settings))
             changes[n++] =
                 rw_setting_becomes(of, RW_STR_LIT(RW_CLOSING_KEY), rw_known_pending(t->settings));
+        if (needs_full_retention(p, m, t) && rw_known_find(t->settings, time_key))
+            changes[n++] = rw_setting_becomes(of, time_key, rw_str(now));
         for (size_t i = 0; i < RW_COUNT(marks); i++)
-            changes[n++] = rw_setting_becomes(of, rw_str(marks[i]), RW_STR_NULL);
+            if (rw_known_find(t->settings, rw_str(marks[i]))) /* older brokers lack some */
+                changes[n++] = rw_setting_becomes(of, rw_str(marks[i]), RW_STR_NULL);
     }
     const int rc = rw_admin_apply_changes(&m->target, changes, n, p->arena);
     if (rc || n == 0)

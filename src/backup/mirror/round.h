@@ -10,6 +10,7 @@
 #define RW_MIRROR_ANEW_HINT    "delete the copy to mirror it again, or skip it with --exclude"
 #define RW_MIRROR_EXCLUDE_KEY  "rollway.restore.exclude"
 #define RW_MIRROR_DIVERGED_KEY "rollway.restore.diverged"
+#define RW_MIRROR_EPOCHS_KEY   "rollway.restore.epochs"
 /* With the source's id, it is the `moment` of the saved cluster. */
 #define RW_MIRROR_MOMENT "cluster-"
 
@@ -54,6 +55,8 @@ const char *rw_round_list_brokers(struct rw_mirror *m);
 RW_MUST int rw_round_store_marks(struct rw_mirror *m);
 /* Stores which copies have diverged. Retention or compaction at the source erases the evidence. */
 RW_MUST int rw_round_store_diverged(struct rw_mirror *m);
+/* Takes the next partition's off a value of RW_MIRROR_EPOCHS_KEY. -1: it is not known. */
+int32_t rw_mirror_next_epoch(struct rw_str *list);
 bool rw_mirror_is_marked_diverged(struct rw_known_settings topic, int32_t partition);
 
 /* ---- positions.c ---- */

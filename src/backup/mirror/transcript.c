@@ -19,6 +19,9 @@ const char *rw_mirror_stop_text(enum rw_mirror_stop stop)
         [RW_MIRROR_TRUNCATED] = "the source was truncated or recreated, and ends before the copy",
         [RW_MIRROR_DIVERGED] =
             "the source was truncated or recreated, and has other records than the copy",
+        [RW_MIRROR_UNVERIFIABLE] =
+            "the source may have been truncated when its leader changed, and has since deleted all "
+            "records that could be compared with the copy",
         [RW_MIRROR_OVERTAKEN] = "retention has overtaken the mirror: the source has deleted "
                                 "records that the copy lacks",
         [RW_MIRROR_MISSED_TOMBSTONES] =
@@ -39,6 +42,8 @@ void rw_transcript_resume(struct rw_transcript *t, int64_t start, int64_t end, i
         t->stop = RW_MIRROR_DIVERGED;
     else if (t->rules.keeps_start && t->last.offset >= 0 && start > t->end)
         t->stop = RW_MIRROR_OVERTAKEN;
+    else if (t->may_be_truncated && t->last.offset >= 0 && start > t->end)
+        t->stop = RW_MIRROR_UNVERIFIABLE;
     else
         t->stop = RW_MIRROR_GOES_ON;
     t->at = rw_max(start, t->last.offset >= 0 ? t->last.offset : t->end);

@@ -18,6 +18,7 @@ enum rw_mirror_stop {
     RW_MIRROR_GOES_ON,
     RW_MIRROR_TRUNCATED,
     RW_MIRROR_DIVERGED,
+    RW_MIRROR_UNVERIFIABLE,
     RW_MIRROR_OVERTAKEN,
     RW_MIRROR_MISSED_TOMBSTONES,
     RW_MIRROR_OLD_FORMAT,
@@ -53,11 +54,12 @@ struct rw_transcript {
     int64_t at;                 /* the source's next offset */
     int64_t end;                /* the copy's, with all that the batcher has handed on */
     int64_t began_empty_ms;     /* while the first copy is under way; else 0 */
+    bool may_be_truncated;      /* the source, since it last matched the copy */
     enum rw_mirror_stop stop;
 };
 
-/* Set `rules`, `last` and `end` first. The offsets are the source's. If it has deleted offsets that
- * the copy lacks, `at` is then beyond `end`. */
+/* Set `rules`, `last`, `end` and `may_be_truncated` first. The offsets are the source's. If it has
+ * deleted offsets that the copy lacks, `at` is then beyond `end`. */
 void rw_transcript_resume(struct rw_transcript *t, int64_t start, int64_t end, int64_t now_ms);
 
 /* The source has shown that the copy is its beginning. */

@@ -12,7 +12,7 @@
 #include "wire/offsets.h"
 
 /* A * stands for any text. After a mismatch, the latest one takes one more character. */
-static bool matches(struct rw_str pattern, const char *name)
+bool rw_mirror_pattern_matches(struct rw_str pattern, const char *name)
 {
     const char *retry = NULL;
     for (int32_t at = 0, after_star = 0; *name || at < pattern.n;) {
@@ -37,7 +37,7 @@ bool rw_mirror_selects(const struct rw_restore_args *args, const char *topic)
     if (args->n_topics > 0)
         return rw_restore_names(args, rw_str(topic));
     for (struct rw_str rest = rw_str(args->excluded); rest.n > 0;)
-        if (matches(rw_text_cut(&rest, ','), topic))
+        if (rw_mirror_pattern_matches(rw_text_cut(&rest, ','), topic))
             return false;
     /* Amazon MSK probes its brokers through these topics, and its customers cannot stop that. */
     return !rw_text_begins(rw_str(topic), "__amazon_msk_canary");

@@ -20,6 +20,8 @@ struct rw_seen_topics {
     struct rw_known_settings defaults; /* that any of them inherits */
 };
 
+/* One pattern of --exclude. */
+bool rw_mirror_pattern_matches(struct rw_str pattern, const char *name);
 /* It is named, or none is and it is not excluded. */
 bool rw_mirror_selects(const struct rw_restore_args *args, const char *topic);
 /* It also exists, and is not internal to the brokers. */

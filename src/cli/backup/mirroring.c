@@ -86,6 +86,7 @@ int rw_cli_mirror_begin(struct rw_cli_mirror *c, struct rw_cli_client *client,
         args->excluded = rw_name_list_join(
             rw_str(args->excluded), rw_str(rw_cli_list(cli, "exclude", i)), INT32_MAX, arena);
     }
+    c->mirror.given_patterns = args->excluded;
     return RW_EXIT_OK;
 }
 
