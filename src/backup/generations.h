@@ -15,11 +15,15 @@
 #define RW_GENERATIONS_FOLDER      "generations"
 #define RW_GENERATIONS_DATA_FOLDER "data"
 
-/* How some of the sentences of RW_FACT_LEFT_OUT begin. Pruning reads them, so they are format. */
+/* How some of the sentences of RW_FACT_LEFT_OUT begin. Other runs read them, so they are format. */
 #define RW_LEFT_OUT_HIDDEN    "any topics that this user may not see"
 #define RW_LEFT_OUT_SCHEMAS   "the schemas, if there are any"
 #define RW_LEFT_OUT_ALERTS    "the alert rules, if there are any"
 #define RW_LEFT_OUT_USERS     "SCRAM users"
+#define RW_LEFT_OUT_OFFSETS   "committed offsets"
+#define RW_LEFT_OUT_QUEUES    "the offsets of Kafka's share groups"
+#define RW_LEFT_OUT_NEEDED    "schemas that are needed to decode "
+#define RW_LEFT_OUT_INVISIBLE "whatever the source hides from this user"
 #define RW_LEFT_OUT_WHICH     ", which "     /* after the name of a partition; a restore reads it */
 #define RW_LEFT_OUT_PRESENT   "the present " /* before a name whose earlier copy may be kept */
 #define RW_LEFT_OUT_RESTORING RW_LEFT_OUT_WHICH "is being restored"

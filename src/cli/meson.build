@@ -36,7 +36,7 @@ cli_sources = files(
   'log/uncommitted.c', 'log/cmd_export.c', 'log/home.c', 'log/checkpoints.c', 'log/absent.c', 'log/journal_check.c', 'backup/in_bucket.c', 'backup/cmd_backup.c',
   'backup/plan.c', 'backup/missing.c', 'backup/set_aside.c', 'backup/cmd_restore.c', 'backup/restore_readers.c', 'backup/dir_moment.c',
   'log/replica.c', 'log/difference.c', 'log/cmd_compare.c',
-  'backup/place.c', 'backup/choice.c', 'backup/verify.c', 'backup/prune.c', 'backup/cmd_generations.c',
+  'backup/place.c', 'backup/choice.c', 'backup/left_out.c', 'backup/verify.c', 'backup/prune.c', 'backup/cmd_generations.c',
   'backup/users.c', 'backup/cmd_cluster_backup.c', 'backup/restore_metadata.c',
   'backup/threads.c',
   'backup/cmd_cluster_restore.c',

@@ -12,16 +12,16 @@ from kit.secured import Secured
 HIDDEN = "topics that this user may not see"
 # A user, what that user is denied, the backup's status and words, and those of mirror and promote.
 CASES = [
-    ("topics", ["all topic hidden"], 0, HIDDEN, 0, HIDDEN),
+    ("topics", ["all topic hidden"], 7, HIDDEN, 7, HIDDEN),
     ("settings", ["describe-configs topic t"], 1, "settings of 't'", 7, "needs DescribeConfigs"),
-    ("offsets", ["all topic __consumer_offsets", "all group g"], 0, "committed offsets",
+    ("offsets", ["all topic __consumer_offsets", "all group g"], 7, "committed offsets",
      7, "committed offsets of g"),
-    ("schemas", ["all topic _schemas"], 0, "the schemas", 0, "the schemas"),
-    ("alerts", ["all topic __rollway_alerts"], 0, "the alert rules", 0, "the alert rules"),
+    ("schemas", ["all topic _schemas"], 7, "the schemas", 7, "the schemas"),
+    ("alerts", ["all topic __rollway_alerts"], 7, "the alert rules", 0, "the alert rules"),
     # Several kinds share one permission, and a backup fails at the first of them.
     ("users", ["describe cluster"], 4, "the users",
-     0, "SCRAM users|any ACLs|hidden topics cannot be ruled out|offsets of any groups"),
-    ("quotas", ["describe-configs cluster"], 1, "the settings", 0, "any quotas|settings of groups"),
+     7, "SCRAM users|any ACLs|hidden topics cannot be ruled out|offsets of any groups"),
+    ("quotas", ["describe-configs cluster"], 1, "the settings", 7, "any quotas|settings of groups"),
 ]
 
 
@@ -66,8 +66,30 @@ def _():
         assert backup_words in output, (user, output)
         for output in dry_runs(old, new, user, status):
             assert all(part in output for part in words.split("|")), (user, output)
-    assert HIDDEN in messages(new, "cluster", "promote", "--from-config", "topics", "--yes",
-                              "--idle", "0")
+    promote = "cluster", "promote", "--from-config", "topics", "--yes", "--idle", "0"
+    assert HIDDEN in messages(new, *promote, "--dry", "--visible-only")
+    mirror = Mirror(old, new, "--from-config", "topics")
+    mirror.says(HIDDEN)
+    mirror.until(lambda: mirror.metric("faults") == 1, "the omission is not counted")
+    assert HIDDEN in messages(new, *promote, status=7)
+    mirror.ends(7)
+    same(1, new.write("t", ["promoted"]))
+
+
+@scenario("an omission is a success only if it was requested, for the backup and for its restore")
+def _():
+    old, _ = mirrored_pair(["ann"])
+    old.allow("allow ann all cluster", "allow ann all topic *", "deny ann all topic hidden")
+    old.rollway("user", "set", "bob", stdin="bob-secret\n")
+    new = Broker()
+    restore = "cluster", "restore", "--yes", "--no-acls", "backup"
+    for words, status in ((["--no-users"], 7), (["--visible-only"], 7),
+                          (["--no-users", "--visible-only"], 0)):
+        messages(old, "-b", old.address, "--command-config", "ann", "cluster", "backup", "backup",
+                 "--metrics-file", "success.prom", *words, status=status)
+        same(status == 0, pathlib.Path("success.prom").exists())
+        messages(new, *restore, status=status)
+        messages(new, *restore, "t")
 
 
 @scenario("a dry run of the mirror names the permissions that it lacks in either cluster")
@@ -112,7 +134,7 @@ def _():
     old.allow("allow ann all cluster", "allow ann all topic *", "deny ann read topic t")
     assert "needs Read" in messages(old, "-b", old.address, "--command-config", "ann", "cluster",
                                     "backup", "backup", status=7)
-    output = messages(Broker(), "cluster", "restore", "--yes", "backup", "t")
+    output = messages(Broker(), "cluster", "restore", "--yes", "backup", "t", status=7)
     assert "t lacks the records of partition 0" in output and "are restored" not in output, output
 
 

@@ -134,14 +134,14 @@ def _():
     fill(b)
     b.allow(*("allow ANONYMOUS " + right for right in (*OPERATOR, "all topic *")))
 
-    def back_up():
-        done = b.try_rollway("cluster", "backup", "--keep-last=1", here("backup"))
+    def back_up(more=("--visible-only",)):
+        done = b.try_rollway("cluster", "backup", "--keep-last=1", *more, here("backup"))
         same(0, done.returncode, done.stderr)
         return done.stderr
 
     b.allow("allow ANONYMOUS alter cluster")
     b.rollway("acl", "allow", "ANONYMOUS", "read", "describe-configs", "-t", ALERTS, "-t", SCHEMAS)
-    assert "not in this generation" not in back_up()
+    assert "not in this generation" not in back_up(())
     for topic, words in (
             (ALERTS, f"the alert rules, if there are any: this user may not read {ALERTS}"),
             (SCHEMAS, "the schemas, if there are any, of subjects that this user may not")):

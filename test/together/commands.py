@@ -75,6 +75,11 @@ class Command:
                            for topic in self.w.names(expires=True) if self.words[0] == "consume")
         return is_overtaken or self.status == -signal.SIGKILL or not self.w.was_calm(self.span)
 
+    def only_lacks(self, words):
+        """It is partial, and each of its errors has these words."""
+        errors = [line for line in self.err.splitlines() if line.startswith("rollway:")]
+        return self.status == PARTLY and errors and all(words in line for line in errors)
+
     def outcome(self):
         said = [line for line in self.err.splitlines() if not ROUTINE.search(line)]
         return f"status {self.status}: " + " | ".join(said).replace(here() + "/", "")

@@ -96,13 +96,16 @@ def readers(w, topic):
 def back_up(w, *more, is_slow=True):
     with Backup() as backup:
         w.ledger.backups.append(backup)
-        done = w.run("cluster", "backup", *w.backup, *more, is_slow=is_slow)
+        users = [] if w.plan.has_passphrase else ["--no-users"]
+        done = w.run("cluster", "backup", *w.backup, *users, *more, is_slow=is_slow)
     backup.status = done.status
     names_damage = done.status in (PARTLY, UNHEALTHY) and any(map(backup.meets, w.damages))
     if misses_deleted_topic(w, done):
         # Not during the events, where it could accept the loss of all disks too.
         return back_up(w, "--accept-loss", is_slow=False) if w.is_over and not more else done
-    if done.status and not (done.was_disturbed() or is_locked_out(done) or names_damage):
+    meets_restore = done.only_lacks("which is being restored")
+    if done.status and not (done.was_disturbed() or is_locked_out(done) or names_damage
+                            or meets_restore):
         w.find(6, "a backup fails without an outage", [done.outcome()])
     return done
 

@@ -183,6 +183,8 @@ class World:
 
         def attempt():
             done = self.run(*words, **how)
+            if "restore" in words and done.only_lacks("not in this generation"):
+                done.status = 0  # the ledger knows what that backup could not save
             if done.status in fine:
                 return done
             if not done.was_disturbed():

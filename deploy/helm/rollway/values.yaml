@@ -82,7 +82,7 @@ backup:
   claim: ""
   # s3://BUCKET/PREFIX, at bucket.endpoint and with the credentials of the nodes.
   url: ""
-  # A secret with the key `passphrase`. Without it the users are left out.
+  # A secret with the key `passphrase`. Without it, the backup of a cluster with users exits with 7.
   passphraseSecret: ""
   options: [--keep-daily=14, --keep-weekly=8]
 

@@ -47,13 +47,12 @@ struct rw_cluster_copy {
     struct rw_loaded_generation before, now;
     struct rw_moment moment;
     struct rw_buf passphrase; /* empty: there is none */
-    bool skips_cold, accepts_loss;
+    bool skips_cold, skips_users, skips_hidden, accepts_loss;
     bool skips_alerts, skips_schemas; /* this user may not read them */
     bool has_cold;                    /* records were left to cold storage */
     bool reports_loss;                /* the cluster has lost records, and that was not accepted */
     size_t n_faults;                  /* partitions that it lacks, or has an older copy of */
     bool has_waited;                  /* for an election, in vain */
-    bool lacks_schemas;               /* that its records need */
     bool has_met_restore;
     bool is_kafka; /* as far as the settings that were read show */
 };

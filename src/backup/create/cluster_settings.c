@@ -151,6 +151,6 @@ int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_rec
     rc = rc ? rc : rw_source_describe_settings(c->admin, all_brokers, list->arena, &all);
     rc = rc ? rc : add_settings(c, list, all, RW_SOURCE_DYNAMIC_DEFAULT_BROKER);
     if (!rc && c->is_kafka && rw_cluster_topic(c->admin->cluster, "__share_group_state"))
-        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the offsets of Kafka's share groups");
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_QUEUES);
     return rc ? rc : add_settings_of_groups(c, list);
 }

@@ -102,6 +102,10 @@ int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written)
     rw_arena_deinit(&arena);
     if (rc || n <= 0)
         return rc;
+    if (c->skips_users) {
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS ", because of --no-users");
+        return RW_OK;
+    }
     if (c->passphrase.n == 0) {
         rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
                                RW_LEFT_OUT_USERS " (%d), because no --passphrase-file was given",

@@ -13,7 +13,6 @@
 #include "serde/record.h"
 
 #define LEFT_OUT_HIDDEN RW_LEFT_OUT_SCHEMAS ", of subjects that this user may not describe"
-#define LEFT_OUT_NEEDED "schemas that are needed to decode "
 #define LEFT_OUT_UNCHECKED                                                                         \
     "any hidden schemas of %.*s, which has too many unknown schema ids to check; allow this user " \
     "Read and DescribeConfigs on _schemas"
@@ -193,7 +192,7 @@ static bool were_old_records_checked(struct visible *v)
     const struct rw_loaded_generation *before = &v->copy->before;
     struct rw_schema_set had = {0};
     bool result = rw_generation_leaves_out(&before->manifest, LEFT_OUT_HIDDEN) &&
-                  !rw_generation_leaves_out(&before->manifest, LEFT_OUT_NEEDED) &&
+                  !rw_generation_leaves_out(&before->manifest, RW_LEFT_OUT_NEEDED) &&
                   !rw_backup_read_schemas(before, &had);
     for (size_t i = 0; result && i < had.n_versions; i++)
         result = rw_subjects_id(&v->index, (struct rw_schema_key){.id = had.versions[i].id});
@@ -223,8 +222,7 @@ static int check_records(struct visible *v)
         if (rc == RW_E_CANCELED || rc == RW_E_NOMEM)
             return rc;
         if (rc) {
-            c->lacks_schemas = true;
-            rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, LEFT_OUT_NEEDED "%s (%s)", log->name,
+            rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_NEEDED "%s (%s)", log->name,
                                    rw_code_text(rc));
             return RW_OK;
         }

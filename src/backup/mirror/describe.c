@@ -59,6 +59,18 @@ static void check_coordinators(struct rw_mirror *m)
         }
 }
 
+static void tell_uncopied(struct rw_mirror *m, const struct rw_source *s)
+{
+    for (int kind = 0; kind < RW_STATE_KINDS; kind++) {
+        const char *what = rw_state_warning((enum rw_state_kind)kind, s->outcomes[kind]);
+        const char *text = what ? rw_arena_printf(s->arena, "not copied: %s", what) : NULL;
+        if (text && rw_state_is_hidden(s->outcomes[kind]) && !m->skips_hidden)
+            rw_mirror_tell_omission(m, text, "--visible-only skips what the source hides");
+        else if (text)
+            rw_mirror_tell_note(m, text);
+    }
+}
+
 static int describe_source(struct rw_mirror *m, struct rw_source *s)
 {
     struct rw_restore *r = &m->round->restore;
@@ -78,11 +90,10 @@ static int describe_source(struct rw_mirror *m, struct rw_source *s)
         m->round->groups = s->groups;
         check_coordinators(m);
     }
-    const char *warning;
-    for (int at = 0; !rc && (warning = rw_source_next_warning(s, &at));)
-        rw_admin_tell(&m->target, "not copied: %s", warning);
-    if (!rc)
+    if (!rc) {
+        tell_uncopied(m, s);
         return RW_OK;
+    }
     const struct rw_client_err why = *m->source.err;
     return rw_admin_refuse(&m->source, rc,
                            is_unreached ? "--from gives the source's brokers, and --from-config "

@@ -99,6 +99,7 @@ static int check_patterns(struct rw_mirror *m)
         for (size_t i = 0; !is_known && i < here->n; i++)
             is_known = rw_name_list_covers(
                 rw_known_own(here->at[i].settings, RW_MIRROR_EXCLUDE_KEY), pattern);
+        m->caller->needs_choice = !is_known;
         if (!is_known)
             return rw_admin_refuse(
                 &m->target, RW_E_INVAL,

@@ -29,6 +29,7 @@ struct rw_mirror {
     struct rw_restore_args args;
     const char *given_patterns; /* those of args.excluded that this command was given; or NULL */
     bool promotes;
+    bool skips_hidden; /* what the source hides from this user is no omission */
 
     struct rw_lane lanes[RW_LANES]; /* the caller runs them, after rw_mirror_init() */
     struct rw_admin source, target;
@@ -49,6 +50,7 @@ struct rw_mirror {
     int64_t positions_ms;        /* when those were read, or the mirror began */
     int n_faults, n_last_faults; /* in this round, and in the last whole one */
     bool has_planned;
+    bool has_omitted;      /* the source has hidden something; that does not prevent a promotion */
     bool is_last_round;    /* it needs no pause once its positions are stored */
     bool accepts_unstable; /* a forced promotion no longer waits for pending offset commits */
     bool is_source_gone;   /* in the last round */

@@ -156,7 +156,7 @@ static int make_round(struct rw_promotion *p, struct rw_mirror *m)
 {
     const char *movement = "the copy has only just caught up";
     int rc = rw_mirror_plan(m);
-    if (!p->is_forced && (rc == RW_E_AUTH || rc == RW_E_INVAL))
+    if (m->caller->needs_choice || (!p->is_forced && (rc == RW_E_AUTH || rc == RW_E_INVAL)))
         return rc;
     if (!rc && m->stored)
         movement = find_movement(p, &m->round->restore.saved, &m->stored->restore.saved);

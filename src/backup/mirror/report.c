@@ -61,6 +61,13 @@ void rw_mirror_tell_fault(void *mirror, const char *text, const char *hint)
         rw_restore_fault(m->caller, hint && *hint ? hint : NULL, "%s", text);
 }
 
+void rw_mirror_tell_omission(struct rw_mirror *m, const char *text, const char *hint)
+{
+    m->has_omitted = true;
+    if (is_news(m, text))
+        rw_restore_fault(m->caller, hint, "%s", text);
+}
+
 void rw_mirror_tell_failure(struct rw_mirror *m, int rc)
 {
     if (rc && rc != RW_E_CANCELED)
@@ -298,7 +305,7 @@ void rw_mirror_put_metrics(const struct rw_mirror *m, struct rw_buf *out)
     put_single(out, "positions_age_seconds", "Age of the mirrored committed offsets of groups.",
                (double)(rw_mirror_now_ms(m) - m->positions_ms) / 1000);
     put_single(out, "faults", "Errors in the last round; the mirror's output lists them.",
-               m->n_last_faults);
+               m->n_last_faults + m->has_omitted);
     put_single(out, "copied_bytes_total", "Bytes of records that were read from the source.",
                (double)rw_mirror_totals(m).bytes);
 }

@@ -79,6 +79,8 @@ void rw_mirror_tell_failure(struct rw_mirror *m, int rc);
 /* For m->once. */
 void rw_mirror_tell_note(void *mirror, const char *text);
 void rw_mirror_tell_fault(void *mirror, const char *text, const char *hint);
+/* Makes the command's result partial, but unlike a fault does not hold up a promotion. */
+void rw_mirror_tell_omission(struct rw_mirror *m, const char *text, const char *hint);
 /* Warnings, and the topics that are refused or were deleted. */
 void rw_round_tell_plan(struct rw_mirror *m);
 /* Of a topic in this cluster: that it has a gap, or was promoted. */

@@ -60,14 +60,14 @@ static bool is_unfit_minimum(const struct rw_planning *p, const struct rw_planne
     if (!rw_str_is(k->key, MIN_ISR_KEY) || !rw_units_parse_int(k->value, &n))
         return false;
     if (k->origin != RW_SETTING_IS_OWN)
-        return k->origin == RW_SETTING_IS_BUILT_IN || n > t->replicas || (n < 2 && t->replicas >= 3);
+        return k->origin == RW_SETTING_IS_BUILT_IN || n > t->replicas ||
+               (n < 2 && t->replicas >= 3);
     return (n > t->replicas && p->saved->records == RW_RECORDS_ARE_MIRRORED) ||
            (n < 2 && gains_third_replica(t));
 }
 
 /* Whether the topic needs `had` as its own setting, where it would inherit `here`. */
-static bool needs(const struct rw_planned_topic *t, const struct rw_known_setting *had,
-                  const struct rw_known_setting *here)
+static bool needs(const struct rw_known_setting *had, const struct rw_known_setting *here)
 {
     if (had->origin == RW_SETTING_IS_OWN)
         return true;
@@ -124,7 +124,7 @@ static void offer(struct rw_planning *p, struct rw_planned_topic *t,
         return;
     } else if (!why) {
         rw_planning_set(p, &t->gets, key, had->value);
-    } else if (needs(t, had, here)) {
+    } else if (needs(had, here)) {
         give_and_tell(p, t, key, had->value, why);
     }
 }
@@ -191,8 +191,7 @@ static struct rw_str choose_largest_batch(const struct rw_planning *p,
     had = had ? had : rw_known_find(p->saved->defaults, key);
     if (had && p->saved->records == RW_RECORDS_ARE_MIRRORED && rw_str_is(had->value, "0"))
         return RW_STR_NULL; /* that keeps producers from the source during the move */
-    return had && needs(t, had, is_closed ? NULL : find_present(p, t, key)) ? had->value
-                                                                            : RW_STR_NULL;
+    return had && needs(had, is_closed ? NULL : find_present(p, t, key)) ? had->value : RW_STR_NULL;
 }
 
 static void set_state(struct rw_planning *p, struct rw_planned_settings *list,
@@ -266,7 +265,7 @@ static void follow(struct rw_planning *p, struct rw_planned_topic *t,
         is_own ? rw_known_find(p->present->defaults, had->key) : here;
     if (rw_str_is(had->key, RW_CLOSING_KEY))
         follow_largest_batch(p, t, had);
-    else if (!inherited || needs(t, had, inherited))
+    else if (!inherited || needs(had, inherited))
         rw_planning_set(p, &t->gets, had->key, had->value);
     else if (is_own)
         rw_planning_set(p, &t->gets, had->key, RW_STR_NULL);

@@ -15,15 +15,16 @@
 /* ---- access ---- */
 
 /* A copy goes on without its ACLs, unless somebody is known to be denied its original. */
-static int forgo_acls(struct rw_admin *a, const struct rw_action *action)
+static int forgo_acls(struct rw_restore *r, const struct rw_action *action)
 {
+    struct rw_admin *a = r->caller->admin;
     for (size_t i = 0; i < action->n; i++)
         if (action->acls[i].permission == RW_ACL_DENY)
             return rw_client_fail_kafka(
                 a->err, RW_KERR_CLUSTER_AUTHORIZATION_FAILED, NULL, 0,
                 "applying the original topic's DENY rules to the copy (see --no-acls)");
-    rw_admin_tell(
-        a, "the copy gets no ACLs, because that needs Alter on the cluster; check who may read it");
+    rw_restore_fault(r->caller, "check who may read it; --no-acls skips them",
+                     "the copy gets no ACLs, because that needs Alter on the cluster");
     return RW_OK;
 }
 
@@ -40,7 +41,7 @@ static int add_acls(struct rw_restore *r, const struct rw_action *action, struct
                                    : "give its brokers an authorizer, or pass --no-acls",
                                "the old cluster had ACLs, and this one would let everybody read");
     if (rc && r->args.suffix && a->err->kafka == RW_KERR_CLUSTER_AUTHORIZATION_FAILED)
-        return forgo_acls(a, action);
+        return forgo_acls(r, action);
     return rc;
 }
 

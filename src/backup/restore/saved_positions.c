@@ -189,10 +189,10 @@ static int load_from(struct rw_restore *r, const struct rw_generation_source *fr
 
 static void warn_of_lost_offsets(struct rw_restore *r, size_t topic)
 {
-    rw_admin_tell(r->caller->admin,
-                  "warning: %s may lack committed offsets: it was being restored during this "
-                  "backup, and its earlier generation is gone",
-                  r->saved.topics[topic].name);
+    rw_restore_fault(r->caller, "--no-groups skips them",
+                     "%s may lack committed offsets: it was being restored during this "
+                     "backup, and its earlier generation is gone",
+                     r->saved.topics[topic].name);
 }
 
 /* A topic's committed offsets are in the generation that has read its records from the cluster. */

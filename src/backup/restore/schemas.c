@@ -129,9 +129,9 @@ static int compare_with_other(struct rw_restore *r, enum writer writer, bool com
             m.admin, "later generations have schema ids up to %d, which another registry may reuse",
             r->source->later_schema_id);
     if (!rc && !comes_as_topic && n_doubtful > 0)
-        rw_admin_tell(m.admin,
-                      "the schemas of these records are not restored, and may be missing or "
-                      "mean something else here: another registry writes " RW_SCHEMAS_TOPIC);
+        rw_restore_fault(r->caller, "--no-schemas skips them",
+                         "the schemas of these records are not restored, and may be missing or "
+                         "mean something else here: another registry writes " RW_SCHEMAS_TOPIC);
     rw_schema_merge_deinit(&m);
     rw_schema_set_deinit(&probe);
     return rc;

@@ -17,7 +17,7 @@ static const char *const warnings[RW_STATE_KINDS][RW_STATE_OUTCOMES] = {
         "committed offsets of any groups that this user may not describe; with Describe on the "
         "source's cluster, such groups are listed",
     [RW_STATE_OFFSETS_TOPIC][RW_STATE_DENIED] =
-        "committed offsets" UNREADABLE("__consumer_offsets"),
+        RW_LEFT_OUT_OFFSETS UNREADABLE("__consumer_offsets"),
 
     [RW_STATE_GROUP_SETTINGS][RW_STATE_DENIED] =
         "any settings of groups and queues; listing them needs DescribeConfigs on the source's "

@@ -2,6 +2,8 @@
  * Pure. */
 #pragma once
 
+#include <stdbool.h>
+
 enum rw_state_kind {
     RW_STATE_OFFSETS,
     RW_STATE_OFFSETS_TOPIC, /* the same, for a copy that reads the coordinators' log */
@@ -28,6 +30,11 @@ enum rw_state_outcome {
     RW_STATE_UNVERIFIED, /* nothing was denied, but the source may have hidden a part */
     RW_STATE_OUTCOMES
 };
+
+static inline bool rw_state_is_hidden(enum rw_state_outcome outcome)
+{
+    return outcome == RW_STATE_DENIED || outcome == RW_STATE_UNVERIFIED;
+}
 
 /* What the copy lacks, as a noun phrase with the reason. NULL for RW_STATE_COMPLETE, and for an
  * outcome that no copy may proceed with. */

@@ -76,12 +76,3 @@ int rw_generation_choose(struct rw_cli *cli, const struct rw_generations *all, s
     *ret_index = n - 1;
     return RW_EXIT_OK;
 }
-
-void rw_generation_tell_gaps(struct rw_cli *cli, const struct rw_backup *manifest)
-{
-    const char *text;
-    for (size_t at = 0; (text = rw_backup_next_fact(manifest, RW_FACT_LEFT_OUT, &at));)
-        rw_cli_note(cli, "not in this generation: %s", text);
-    for (size_t at = 0; (text = rw_backup_next_fact(manifest, RW_FACT_LOST, &at));)
-        rw_cli_note(cli, "only in earlier generations: %s", text);
-}

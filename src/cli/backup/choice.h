@@ -23,5 +23,3 @@ int rw_generation_find(struct rw_cli *cli, const struct rw_generations *all, con
                        size_t *ret_index);
 /* By RW_OPTIONS_OF_GENERATION. */
 int rw_generation_choose(struct rw_cli *cli, const struct rw_generations *all, size_t *ret_index);
-/* Notes what it lacks, and what only earlier generations have. */
-void rw_generation_tell_gaps(struct rw_cli *cli, const struct rw_backup *manifest);

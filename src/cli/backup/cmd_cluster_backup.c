@@ -8,6 +8,8 @@
 #include "backup/origin.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "cli/backup/left_out.h"
+#include "cli/omission.h"
 #include "cli/backup/in_bucket.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/threads.h"
@@ -165,20 +167,15 @@ static int add_generation(struct backup *b)
     if (!rw_cli_json(cli))
         rw_cli_note(cli, "generation %s is in %s", b->run.now.name.id, b->place.path.s);
     rw_cluster_copy_tell_missing(&b->run);
-    rw_generation_tell_gaps(cli, now);
+    rw_generation_report_gaps(cli, now, &(struct rw_restore_args){0});
     if (!b->run.reports_loss && b->run.n_faults > 0)
         return rw_cli_fail(cli, RW_EXIT_PARTLY,
                            "a denied topic needs Read; otherwise rollway cluster health shows what "
                            "to do, and rollway backup list lists the partitions",
                            "generation %s lacks the current records of %zu partition%s",
                            b->run.now.name.id, b->run.n_faults, b->run.n_faults == 1 ? "" : "s");
-    if (!b->run.reports_loss && b->run.lacks_schemas)
-        return rw_cli_fail(
-            cli, RW_EXIT_PARTLY,
-            "allow this user Read and DescribeConfigs on the topic _schemas, by its name",
-            "generation %s lacks schemas that its records need", b->run.now.name.id);
-    if (!b->run.reports_loss)
-        return RW_EXIT_OK;
+    if (!b->run.reports_loss) /* a partial generation displaces none, and is no success */
+        return rw_cli_outcome(RW_EXIT_OK);
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
                        "rollway cluster restore recovers them; to continue without them, back up "
                        "once with --accept-loss",
@@ -259,6 +256,8 @@ static int run_cluster_backup(struct rw_cli *cli, struct rw_cli_client *client,
                                      .now.copy = &b.place.copy,
                                      .now.manifest = {.data = true, .is_generation = true},
                                      .skips_cold = rw_cli_has(cli, "no-cold"),
+                                     .skips_users = rw_cli_has(cli, "no-users"),
+                                     .skips_hidden = rw_cli_has(cli, "visible-only"),
                                      .accepts_loss = rw_cli_has(cli, "accept-loss")};
     (void)arena;
     int status = rw_backup_place_open(cli, rw_cli_operand(cli, 0), &b.place);
@@ -275,6 +274,8 @@ static const struct rw_option options[] = {
     RW_OPTION_PASSPHRASE,
     RW_OPTIONS_OF_KEEPING,
     {"no-cold", 0, RW_OPT_FLAG, NULL, "skip records that are only in tiered storage", NULL},
+    {"no-users", 0, RW_OPT_FLAG, NULL, "skip users", NULL},
+    {"visible-only", 0, RW_OPT_FLAG, NULL, "skip what the source hides from this user", NULL},
     {"accept-loss", 0, RW_OPT_FLAG, NULL, "continue even if the cluster has lost records", NULL},
     {"verify", 0, RW_OPT_FLAG, NULL, "also verify old records, and fetch corrupt ones again", NULL},
     {"wait-for-lock", 0, RW_OPT_FLAG, NULL, "for s3://: wait for a killed run's lock to expire",
@@ -304,7 +305,9 @@ const struct rw_command rw_cmd_cluster_backup = {
         "new records, except that a compacted topic with new records is fetched again. Earlier "
         "generations are kept unless a --keep option is given; see `rollway backup prune`.\n\n"
         "If the cluster has lost records, nothing is replaced and the exit code is 8. If a "
-        "partition cannot be read, its older copy is kept and the exit code is 7.\n\n"
+        "partition cannot be read, its older copy is kept and the exit code is 7. It is also 7 if "
+        "users are left out without --no-users, or if the source may hide topics, committed "
+        "offsets, schemas or alert rules and --visible-only is not given.\n\n"
         "DEST is a directory or s3://BUCKET/PREFIX. A bucket uses the endpoint and credentials of "
         "the rollway.cold.* settings. Each thread needs up to 64 MiB of temporary space: in the "
         "directory, or for a bucket in TMPDIR or /var/tmp.\n\n"

@@ -19,7 +19,7 @@ static int make_rounds(struct rw_cli *cli, struct rw_cli_mirror *c)
         if ((rc = rw_mirror_carry_out(m, rc)) != RW_OK)
             return rw_cli_restore_status(&c->run, rc);
     rw_admin_tell(&c->run.admin, "the topics are promoted, so the mirror ends");
-    return RW_EXIT_OK;
+    return rw_cli_mirror_outcome(c);
 }
 
 static int run_cluster_mirror(struct rw_cli *cli, struct rw_cli_client *client,
@@ -70,7 +70,8 @@ const struct rw_command rw_cmd_cluster_mirror = {
         "Records that the source deletes before they are copied are skipped, with a warning. A "
         "partition is stopped if the source was truncated or recreated, or has removed tombstones "
         "that the copy lacks. A topic that exists in this cluster with different records is not "
-        "changed. With --dry, the exit code is 7 if a topic could not be mirrored.",
+        "changed. With --dry, the exit code is 7 if a topic could not be mirrored. It is also 7 if "
+        "the source may hide something from this user, unless --visible-only is given.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_mirror,

@@ -103,7 +103,7 @@ static int promote(struct rw_cli *cli, struct rw_cli_mirror *c, struct rw_promot
     if (print_partitions(cli, c, p))
         return RW_EXIT_FAILED;
     return !p->obstacle
-               ? RW_EXIT_OK
+               ? rw_cli_mirror_outcome(c)
                : rw_cli_fail(
                      cli, RW_EXIT_PARTLY, "keep clients away from the source",
                      "the topics are promoted, but %s: records after these end offsets may be "
@@ -168,7 +168,9 @@ const struct rw_command rw_cmd_cluster_promote = {
             "If the source stays in use or a partition is stopped, nothing is promoted. If no "
             "source broker responds and no copy grows, or with --force, the topics are promoted as "
             "they are. The exit code is then 7, the table shows each partition's end offset, and "
-            "warnings list the groups at risk. The mirror's --exclude applies here too.",
+            "warnings list the groups at risk. The mirror's --exclude applies here too. Without "
+            "--visible-only, the exit code is also 7 if the source may hide topics, groups or "
+            "schemas from this user.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_promote,

@@ -2,6 +2,7 @@
 #include "base/human.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "cli/backup/left_out.h"
 #include "cli/backup/pins.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/verify.h"

@@ -5,6 +5,7 @@
 #include "backup/mirror/name_list.h"
 #include "base/human.h"
 #include "base/out_of_memory.h"
+#include "cli/omission.h"
 #include "logger/process.h"
 #include "os/dial.h"
 #include "os/os.h"
@@ -115,12 +116,21 @@ int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers, struct rw_a
     c->mirror.source_cluster->deadline_us = client->cluster->deadline_us;
     c->mirror.args = c->run.restore.args;
     c->mirror.args.no_groups = rw_cli_has(cli, "no-groups");
+    c->mirror.skips_hidden = rw_cli_has(cli, "visible-only");
     if (rw_mirror_init(&c->mirror) || !start_lanes(c, brokers))
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "cannot start a thread");
     rw_progress_start(&c->run.progress, cli, c->unit, 0);
     client->dialer.canceled = show_while_waiting;
     client->dialer.canceled_arg = c;
     return RW_EXIT_OK;
+}
+
+int rw_cli_mirror_outcome(const struct rw_cli_mirror *c)
+{
+    if (c->mirror.has_omitted)
+        rw_cli_omit(c->run.client->cli, NULL,
+                    "the topics are promoted, but what the source hides is not copied; see above");
+    return rw_cli_outcome(RW_EXIT_OK);
 }
 
 void rw_cli_mirror_close(struct rw_cli_mirror *c)

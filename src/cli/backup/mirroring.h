@@ -13,6 +13,7 @@
         "from-config", 0, RW_OPT_STRING, "FILE", "source's SASL and TLS, as --command-config",     \
         "file"},                                                                                   \
         {"exclude", 0, RW_OPT_LIST, "PATTERN", "skip these topics; * matches any text", NULL},     \
+        {"visible-only", 0, RW_OPT_FLAG, NULL, "skip what the source hides from this user", NULL}, \
         {"no-groups", 0, RW_OPT_FLAG, NULL, "skip groups and queues", NULL},                       \
     {                                                                                              \
         "no-schemas", 0, RW_OPT_FLAG, NULL, "skip schemas", NULL                                   \
@@ -45,5 +46,7 @@ int rw_cli_mirror_begin(struct rw_cli_mirror *c, struct rw_cli_client *client,
 /* Does not connect to the source yet. brokers NULL: those of --from-config. Returns an exit code.
  */
 int rw_cli_mirror_open(struct rw_cli_mirror *c, const char *brokers, struct rw_arena *arena);
+/* The exit code of a command that has otherwise succeeded. */
+int rw_cli_mirror_outcome(const struct rw_cli_mirror *c);
 /* Also after a failure, or without rw_cli_mirror_open(). */
 void rw_cli_mirror_close(struct rw_cli_mirror *c);
