@@ -23,9 +23,9 @@
 #define RW_LEFT_OUT_OFFSETS   "committed offsets"
 #define RW_LEFT_OUT_QUEUES    "the offsets of Kafka's share groups"
 #define RW_LEFT_OUT_NEEDED    "schemas that are needed to decode "
-#define RW_LEFT_OUT_INVISIBLE "whatever the source hides from this user"
-#define RW_LEFT_OUT_WHICH     ", which "     /* after the name of a partition; a restore reads it */
-#define RW_LEFT_OUT_PRESENT   "the present " /* before a name whose earlier copy may be kept */
+#define RW_LEFT_OUT_WHICH     ", which " /* after the name of a partition; a restore reads it */
+#define RW_LEFT_OUT_SHRUNK    "has lost records" /* after that: the kept copy has more */
+#define RW_LEFT_OUT_PRESENT   "the present "     /* before a name whose earlier copy may be kept */
 #define RW_LEFT_OUT_RESTORING RW_LEFT_OUT_WHICH "is being restored"
 
 struct rw_generation {

@@ -31,9 +31,9 @@ def generations(place):
     return [g["generation"] for g in json.loads(rollway("backup", "list", "--json", *place))]
 
 
-def restored(place, *more):
+def restored(place, *more, status=0):
     b = Broker()
-    b.rollway("cluster", "restore", *place, "-y", *more)
+    b.rollway("cluster", "restore", *place, "-y", *more, status=status)
     return b
 
 
@@ -155,7 +155,7 @@ def _():
     b.start()
     assert "bad-0, which cannot be copied" in back_up(b, FOLDER, "--keep-last", 1, status=7)
     same(2, len(generations(FOLDER)))
-    new = restored(FOLDER)
+    new = restored(FOLDER, status=7)
     same([3, 5], [len(new.read(topic)) for topic in ("bad", "good")])
 
 
@@ -188,7 +188,8 @@ def _():
         assert "being read" in rollway("backup", "prune", *place, "--keep-last", 1)
     rollway("backup", "prune", *place, "--keep-last", 1)
     same((1, []), (len(generations(place)), pieces(bucket, ".pin.")))
-    same([numbered("t", 3)] * 2, [values(one.read("t")) for one in (b, restored(place))])
+    new = restored(place, status=7)  # the committed offsets of t went with the earlier generation
+    same([numbered("t", 3)] * 2, [values(one.read("t")) for one in (b, new)])
 
 
 @scenario("in a folder, a generation is pinned for as long as its reader lives")

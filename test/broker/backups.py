@@ -17,10 +17,10 @@ RIGHTS = (
 )
 
 
-def rollway(b, *words):
+def rollway(b, *words, status=0):
     """Its output and its remarks."""
     done = b.try_rollway(*words)
-    return output_of(done) + done.stderr
+    return output_of(done, status) + done.stderr
 
 
 def write(b, values):
@@ -128,7 +128,7 @@ def _():
         rollway(b, *words.split())
     before = [rollway(b, kind, "list") for kind in ("acl", "quota")]
     assert all("ann" in listed for listed in before), before
-    assert "SCRAM users (1)" in rollway(b, "cluster", "backup", "backup")
+    assert "SCRAM users (1)" in rollway(b, "cluster", "backup", "backup", status=7)
     b.stop()
     shutil.rmtree(b.data)
     rollway(b, "log", "restore", "backup", b.data)

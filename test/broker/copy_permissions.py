@@ -76,20 +76,16 @@ def _():
     same(1, new.write("t", ["promoted"]))
 
 
-@scenario("an omission is a success only if it was requested, for the backup and for its restore")
+@scenario("a backup with an omission is a success only if that was requested")
 def _():
     old, _ = mirrored_pair(["ann"])
     old.allow("allow ann all cluster", "allow ann all topic *", "deny ann all topic hidden")
     old.rollway("user", "set", "bob", stdin="bob-secret\n")
-    new = Broker()
-    restore = "cluster", "restore", "--yes", "--no-acls", "backup"
     for words, status in ((["--no-users"], 7), (["--visible-only"], 7),
                           (["--no-users", "--visible-only"], 0)):
         messages(old, "-b", old.address, "--command-config", "ann", "cluster", "backup", "backup",
                  "--metrics-file", "success.prom", *words, status=status)
         same(status == 0, pathlib.Path("success.prom").exists())
-        messages(new, *restore, status=status)
-        messages(new, *restore, "t")
 
 
 @scenario("a dry run of the mirror names the permissions that it lacks in either cluster")

@@ -287,13 +287,14 @@ def _():
 
     back_up(b)
     for _ in range(3):
-        assert keeps_oldest("-b", b.address, "--command-config", login_of("viewer"))
+        assert keeps_oldest("-b", b.address, "--command-config", login_of("viewer"),
+                            "--visible-only")
     same(3, len(generations()))
     b.rollway("user", "set", "ann", stdin="ann's own\n")
     key = ("--passphrase-file", write_file(here("phrase"), "open sesame\n"))
     assert not keeps_oldest(*key)
     for _ in range(2):
-        assert keeps_oldest()
+        assert keeps_oldest("--no-users")
     assert not keeps_oldest(*key)
     same(1, len(generations()))
 

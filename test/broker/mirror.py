@@ -613,7 +613,7 @@ def _():
         mirror.until(lambda: ("bob" in new.rollway("acl", "list")) == bool(words), "other ACLs")
         mirror.stop()
     assert "--from-config" in promote(new, "--wait", "0", status=1)  # that source is not gone
-    promote(new, "--from-config", "ann")
+    promote(new, "--from-config", "ann", "--visible-only")
     same((old.read("t"), 3), (new.read("t"), position(new)))
 
 

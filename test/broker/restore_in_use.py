@@ -145,7 +145,7 @@ def _():
     b = delete_after_backup(Broker(*FEW))
     late = interrupt_replacing(b)
     same("NOT_ENOUGH_REPLICAS", b.produce("t", 0, ["waits"])[0])
-    b.rollway("cluster", "backup", "backup")
+    b.rollway("cluster", "backup", "backup", status=7)  # it lacks the closed topics
     same("NONE", late.end(True))
     restore(b, "t", "--replace")
     check_restored(b)
@@ -273,10 +273,10 @@ def _():
     for number in range(2, 103):
         b.write("t", ["plain"], key=framed(number, b"abc").decode())
     for _ in range(2):
-        done = b.try_rollway("cluster", "backup", "backup")
+        done = b.try_rollway("cluster", "backup", "backup", "--visible-only")
         same((0, True), (done.returncode, "hidden schemas of t," in done.stderr), done.stderr)
     b.write("t", [framed(1).decode()])
-    done = b.try_rollway("cluster", "backup", "another")
+    done = b.try_rollway("cluster", "backup", "another", "--visible-only")
     same((7, True), (done.returncode, "needed to decode t-0" in done.stderr), done.stderr)
 
 

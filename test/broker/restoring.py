@@ -398,7 +398,7 @@ def _():
     assert "may be open to more users" in copy(".a")
     b.allow("allow ANONYMOUS describe cluster")
     b.allow("allow ann read topic t")
-    assert "gets no ACLs" in copy(".b")
+    assert "gets no ACLs" in copy(".b", status=7)
     b.allow("deny bob read topic t")
     assert "original topic's DENY rules" in copy(".c", status=4)
 

@@ -284,7 +284,8 @@ def _():
     b.create("t")
     b.allow(*(f"allow ANONYMOUS {right}" for right in (
         "all topic t", "describe cluster", "describe-configs cluster")))
-    says(b, 0, "the schemas, if there are any", "cluster", "backup", here("limited"))
+    back_up = "cluster", "backup", "--visible-only", here("limited")
+    says(b, 0, "the schemas, if there are any", *back_up)
     new = broker()
     new.rollway("cluster", "restore", here("limited"), "-y", "--no-acls")
     b.rollway("log", "restore", here("limited"), here("node"))
@@ -292,10 +293,10 @@ def _():
         same(b.rollway("schema", "show", "t-value"), restored.rollway("schema", "show", "t-value"))
     register(b, "hidden", record("b"), basic("admin"))
     b.write("t", [framed(1), framed(99)])
-    says(b, 0, "may not describe", "cluster", "backup", here("limited"))
+    says(b, 0, "may not describe", *back_up)
     b.write("t", [framed(2)])
     for _ in range(2):
-        says(b, 7, "needed to decode t-0", "cluster", "backup", here("limited"))
+        says(b, 7, "needed to decode t-0", *back_up)
     says(b, 4, "Alter on the cluster", "schema", "export")
     same(401, ask(b, "POST /schemas/import", record()))
 

@@ -181,7 +181,7 @@ def _():
 
     for folder, mode, of_data in (("open", 0o755, {0}), ("shared", 0o750, {0o050, 0o040})):
         os.mkdir(here(folder), mode)
-        b.rollway("cluster", "backup", here(folder))
+        b.rollway("cluster", "backup", "--no-users", here(folder))
         same(mode, stat.S_IMODE(os.stat(here(folder)).st_mode))
         same(of_data, modes(folder + "/data"), folder)
 

@@ -144,9 +144,6 @@ int rw_cluster_copy_all(struct rw_cluster_copy *c)
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
     c->arena = &arena;
-    if (c->skips_hidden)
-        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                               RW_LEFT_OUT_INVISIBLE ", because of --visible-only");
     int rc = rw_backup_make_dir(c->files, c->now.data.s);
     rc = rc ? rw_cluster_copy_file_failed(c, "its data", rc) : store_users(c);
     rc = rc ? rc : rw_cluster_copy_check_reserved(c, &arena);

@@ -47,7 +47,7 @@ struct rw_cluster_copy {
     struct rw_loaded_generation before, now;
     struct rw_moment moment;
     struct rw_buf passphrase; /* empty: there is none */
-    bool skips_cold, skips_users, skips_hidden, accepts_loss;
+    bool skips_cold, skips_users, accepts_loss;
     bool skips_alerts, skips_schemas; /* this user may not read them */
     bool has_cold;                    /* records were left to cold storage */
     bool reports_loss;                /* the cluster has lost records, and that was not accepted */

@@ -153,8 +153,8 @@ static int apply_decision(struct taking *k, const struct rw_partition_facts *fac
         break;
     case RW_PIECES_KEEP_OLD:
         f->reports_loss = true;
-        (void)snprintf(f->fault, sizeof(f->fault), "has lost records and ends at offset %" PRId64,
-                       facts->end);
+        (void)snprintf(f->fault, sizeof(f->fault),
+                       RW_LEFT_OUT_SHRUNK " and ends at offset %" PRId64, facts->end);
         break;
     case RW_PIECES_TRUNCATED:
         note_loss(k, "now ends at", facts->end);

@@ -104,7 +104,7 @@ static const char *list_epochs(struct rw_mirror *m, const struct rw_followed *f)
     return text;
 }
 
-/* Brokers of 0.6.0 do not know the setting. */
+/* Nodes of 0.6.0 do not know the setting. The mirror then remembers epochs only while it runs. */
 static int store_epochs(struct rw_mirror *m, struct rw_setting_change *changes)
 {
     const struct rw_str key = RW_STR_LIT(RW_MIRROR_EPOCHS_KEY);
@@ -116,7 +116,8 @@ static int store_epochs(struct rw_mirror *m, struct rw_setting_change *changes)
         if (list && !rw_str_is(stored->value, list))
             changes[n++] = rw_setting_becomes(RW_OF_TOPIC(f->topic), key, rw_str(list));
     }
-    return rw_admin_apply_changes(&m->target, changes, n, &m->round->restore.arena);
+    const int rc = rw_admin_apply_changes(&m->target, changes, n, &m->round->restore.arena);
+    return rc && m->target.err->kafka == RW_KERR_INVALID_CONFIG ? RW_OK : rc;
 }
 
 int rw_round_store_marks(struct rw_mirror *m)

@@ -4,7 +4,6 @@
  */
 #include "backup/mirror/round.h"
 
-#include <inttypes.h>
 #include "backup/mirror/name_list.h"
 #include "backup/mirror/reader.h"
 #include "base/assert.h"
@@ -336,14 +335,28 @@ static bool needs_full_retention(const struct rw_promotion *p, const struct rw_m
     return p->obstacle || !was || rw_known_own(was->settings, RW_RESTORE_TIME_KEY).n > 0;
 }
 
+/* A cluster that cannot store the time must not be kept from taking over. */
+static int restart_retention(const struct rw_promotion *p, struct rw_mirror *m)
+{
+    for (const struct rw_seen_topic *t = p->seen.at; t < p->seen.at + p->seen.n; t++) {
+        if (!is_chosen(p, m, t) || !rw_seen_awaits_promotion(t) || !needs_full_retention(p, m, t))
+            continue;
+        const int rc = rw_restore_restart_retention(&m->target, t->there->name, p->arena);
+        if (rc == RW_E_UNSUPPORTED)
+            rw_admin_tell(&m->target, "warning: until all nodes are upgraded, retention deletes "
+                                      "expired records as soon as a topic is promoted");
+        else if (rc)
+            return rc;
+    }
+    return RW_OK;
+}
+
 /* The origin and the time stay, by which a mirror knows that the topic was promoted. */
 int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
 {
-    static const char *const marks[] = {
-        RW_RESTORE_PENDING_KEY, RW_MIRROR_SOURCE_KEY,   RW_MIRROR_ALL_KEY,   RW_MIRROR_EXCLUDE_KEY,
-        RW_MIRROR_GAP_KEY,      RW_MIRROR_DIVERGED_KEY, RW_MIRROR_EPOCHS_KEY};
-    const struct rw_str time_key = RW_STR_LIT(RW_RESTORE_TIME_KEY);
-    const char *now = rw_arena_printf(p->arena, "%" PRId64, rw_mirror_now_ms(m));
+    static const char *const marks[] = {RW_RESTORE_PENDING_KEY, RW_MIRROR_SOURCE_KEY,
+                                        RW_MIRROR_ALL_KEY,      RW_MIRROR_EXCLUDE_KEY,
+                                        RW_MIRROR_GAP_KEY,      RW_MIRROR_DIVERGED_KEY};
     struct rw_setting_change *changes =
         rw_admin_rows(p->arena, (int32_t)((2 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
     struct rw_arena scratch = {0};
@@ -357,13 +370,13 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
         if (rw_known_are_mirroring(t->settings))
             changes[n++] =
                 rw_setting_becomes(of, RW_STR_LIT(RW_CLOSING_KEY), rw_known_pending(t->settings));
-        if (needs_full_retention(p, m, t) && rw_known_find(t->settings, time_key))
-            changes[n++] = rw_setting_becomes(of, time_key, rw_str(now));
         for (size_t i = 0; i < RW_COUNT(marks); i++)
-            if (rw_known_find(t->settings, rw_str(marks[i]))) /* older brokers lack some */
-                changes[n++] = rw_setting_becomes(of, rw_str(marks[i]), RW_STR_NULL);
+            changes[n++] = rw_setting_becomes(of, rw_str(marks[i]), RW_STR_NULL);
+        if (rw_known_own(t->settings, RW_MIRROR_EPOCHS_KEY).p) /* 0.6.0 rejects the key */
+            changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_MIRROR_EPOCHS_KEY), RW_STR_NULL);
     }
-    const int rc = rw_admin_apply_changes(&m->target, changes, n, p->arena);
+    int rc = restart_retention(p, m);
+    rc = rc ? rc : rw_admin_apply_changes(&m->target, changes, n, p->arena);
     if (rc || n == 0)
         return rc;
     rw_restore_await_opening(&m->target, changes[n - 1].of.name.p, &scratch);

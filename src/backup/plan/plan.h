@@ -58,7 +58,6 @@ struct rw_present_cluster {
     int32_t n_brokers;
     bool has_cold_storage;
     bool is_copy;                      /* config/ownership.h */
-    bool lacks_restore_time;           /* its brokers are too old for RW_RESTORE_TIME_KEY */
     bool hides_acls;                   /* from this user */
     struct rw_present_topic *topics;   /* one for each saved topic */
     const char *other_topic;           /* one of clients that is not among them; NULL: none */
@@ -109,7 +108,8 @@ struct rw_planned_topic {
     const struct rw_present_topic *is;
     enum rw_topic_fate fate;
     bool is_repaired;
-    const char *why; /* it is refused */
+    bool is_expiring; /* by their timestamps, its records are past half of their retention */
+    const char *why;  /* it is refused */
     int32_t replicas;
     int64_t offsets, groups;         /* to copy; that have positions in it */
     struct rw_planned_settings gets; /* before its records */
@@ -117,17 +117,18 @@ struct rw_planned_topic {
 };
 
 enum rw_action_kind {
-    RW_DO_REPAIR,         /* damaged */
-    RW_DO_ADD_ACLS,       /* acls, n */
-    RW_DO_ADD_QUOTA,      /* quota */
-    RW_DO_ADD_USER,       /* user */
-    RW_DO_CONFIGURE,      /* of, settings */
-    RW_DO_ADD_SCHEMAS,    /* those that the registry lacks, and the floor of its ids */
-    RW_DO_TELL,           /* text, about the action that follows */
-    RW_DO_CREATE,         /* topic, settings */
-    RW_DO_ADD_PARTITIONS, /* topic */
-    RW_DO_COPY_RECORDS,   /* topic */
-    RW_DO_TAKE_UP,        /* topic */
+    RW_DO_REPAIR,            /* damaged */
+    RW_DO_ADD_ACLS,          /* acls, n */
+    RW_DO_ADD_QUOTA,         /* quota */
+    RW_DO_ADD_USER,          /* user */
+    RW_DO_CONFIGURE,         /* of, settings */
+    RW_DO_ADD_SCHEMAS,       /* those that the registry lacks, and the floor of its ids */
+    RW_DO_TELL,              /* text, about the action that follows */
+    RW_DO_CREATE,            /* topic, settings */
+    RW_DO_RESTART_RETENTION, /* topic */
+    RW_DO_ADD_PARTITIONS,    /* topic */
+    RW_DO_COPY_RECORDS,      /* topic */
+    RW_DO_TAKE_UP,           /* topic */
     RW_DO_TAKE_OVER,
     RW_DO_SET_POSITIONS, /* positions, n: of one group, each as rw_restore_position() says */
     RW_DO_OPEN,          /* topic, of, settings */

@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/order.h"
 #include "base/units.h"
+#include "client/retention.h"
 #include "config/config.h"
 #include "config/inherited.h"
 #include "meta/log_topics.h"
@@ -367,11 +368,24 @@ static void keep_settings_of_replaced(struct rw_planning *p, struct rw_planned_t
     }
 }
 
-static void restart_retention(struct rw_planning *p, struct rw_planned_topic *t)
+/* A run that takes records up may have ended just after the topic's creation. */
+static void restart_retention(struct rw_planning *p, size_t topic)
 {
-    if (!p->present->lacks_restore_time)
-        rw_planning_set(p, &t->gets, RW_STR_LIT(RW_RESTORE_TIME_KEY),
-                        rw_str(rw_planning_text(p, "%" PRId64, p->present->now_ms)));
+    struct rw_planned_topic *t = &p->plan.topics[topic];
+    const bool is_due = p->saved->records == RW_RECORDS_ARE_COPIED
+                            ? t->offsets > 0 && rw_topic_is_written(t)
+                            : !rw_uuid_eq(t->is->id, t->was->id) || !t->is->exists;
+    if (!is_due ||
+        (t->fate == RW_TOPIC_KEPT && rw_known_own(t->is->settings, RW_RESTORE_TIME_KEY).p))
+        return;
+    const struct rw_str own = rw_known_own(t->is->settings, "retention.ms");
+    int64_t limit_ms = -1;
+    t->is_expiring =
+        !p->args->keeps_expired && rw_saved_has_policy(p->saved, t->was, "delete") &&
+        rw_units_parse_int(own.p ? own : rw_saved_setting(p->saved, t->was, "retention.ms"),
+                           &limit_ms) &&
+        rw_record_expires_soon(limit_ms, p->saved->time_ms, p->present->now_ms);
+    rw_planning_act(p, (struct rw_action){RW_DO_RESTART_RETENTION, .topic = topic});
 }
 
 void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
@@ -391,8 +405,6 @@ void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
         name_objects(p, t, RW_STARTS_KEY, rw_objects_starts(t->was, NULL, p->arena));
     if (catches_up)
         raise_retention(p, t);
-    if (is_copied ? t->offsets > 0 && rw_topic_is_written(t) : is_new)
-        restart_retention(p, t);
     if (is_copied && rw_topic_is_written(t)) {
         close_topic(p, t, p->saved, t->was->id);
     } else if (is_new && t->was->completed_from) {
@@ -403,6 +415,7 @@ void rw_planning_prepare_topic(struct rw_planning *p, size_t topic)
     if (t->gets.n > 0)
         rw_planning_act(p, (struct rw_action){is_new ? RW_DO_CREATE : RW_DO_CONFIGURE, topic,
                                               .of = RW_OF_TOPIC(t->is->name), .settings = t->gets});
+    restart_retention(p, topic);
     if (catches_up && t->is->n_partitions < t->was->n_partitions)
         rw_planning_act(p, (struct rw_action){RW_DO_ADD_PARTITIONS, .topic = topic});
 }

@@ -16,8 +16,6 @@
 #include "admin/restoring.h"
 #include "backup/plan/objects.h"
 #include "base/order.h"
-#include "base/units.h"
-#include "client/retention.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
 
@@ -147,24 +145,9 @@ static int64_t count_lacking(const struct rw_planned_topic *t, int32_t i)
     return rw_max(0, was->end - rw_max(t->is->ends[i], was->start));
 }
 
-/* Brokers of 0.6.0 count the retention of restored records from their timestamps. */
-static const char *objection_to_age(const struct rw_planning *p, const struct rw_planned_topic *t)
-{
-    const struct rw_str own = rw_known_own(t->is->settings, "retention.ms");
-    int64_t limit_ms = -1;
-    if (!p->present->lacks_restore_time || p->args->keeps_expired ||
-        !is_unfinished(t->was, t->is) || !rw_saved_has_policy(p->saved, t->was, "delete") ||
-        !rw_units_parse_int(own.p ? own : rw_saved_setting(p->saved, t->was, "retention.ms"),
-                            &limit_ms) ||
-        !rw_record_expires_soon(limit_ms, p->saved->time_ms, p->present->now_ms))
-        return NULL;
-    return "retention would soon delete its records; upgrade the brokers, or give --keep-expired";
-}
-
 static void choose_for_copying(struct rw_planning *p, struct rw_planned_topic *t)
 {
     t->why = t->is->exists ? objection_to_existing(p->saved, t) : objection_to_new(p, t);
-    t->why = t->why ? t->why : objection_to_age(p, t);
     /* Whoever names a topic wants the backup's, and has to learn that it is not there. */
     if (t->why && p->args->n_topics == 0 && t->was->successor &&
         rw_topic_has_lived_on(t->was->successor, t->is)) {

@@ -133,6 +133,37 @@ static int create_topic(struct rw_restore *r, const struct rw_action *action,
     return rc;
 }
 
+static struct rw_str now_as_text(const struct rw_admin *a, struct rw_arena *arena)
+{
+    return rw_str(rw_arena_printf(arena, "%" PRId64, rw_wall_ms(a->cluster->env->clock)));
+}
+
+/* It has a request of its own, so that its rejection costs no other setting. */
+int rw_restore_restart_retention(struct rw_admin *a, const char *topic, struct rw_arena *arena)
+{
+    const struct rw_pair time = {RW_STR_LIT(RW_RESTORE_TIME_KEY), now_as_text(a, arena)};
+    struct rw_retry retry = rw_retry(a->cluster, RW_FOR_AN_ELECTION);
+    int rc;
+    do /* the broker may not know the new topic yet */
+        rc = rw_admin_alter_settings(a, RW_OF_TOPIC(topic), &time, 1, topic, arena);
+    while (rc && a->err->kafka == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION && rw_retry_again(&retry));
+    rc = rw_retry_result(&retry, rc);
+    return rc && a->err->kafka == RW_KERR_INVALID_CONFIG ? RW_E_UNSUPPORTED : rc;
+}
+
+static int keep_records(struct rw_admin *a, const struct rw_planned_topic *t,
+                        struct rw_arena *arena)
+{
+    const int rc = rw_restore_restart_retention(a, t->is->name, arena);
+    if (rc != RW_E_UNSUPPORTED || !t->is_expiring)
+        return rc == RW_E_UNSUPPORTED ? RW_OK : rc;
+    return rw_admin_refuse(a, RW_E_BROKER,
+                           "upgrade all nodes or raise its retention.ms, and run the command again",
+                           "retention would soon delete the records of %s, and this cluster does "
+                           "not store " RW_RESTORE_TIME_KEY,
+                           t->is->name);
+}
+
 /* A limit that was set since the plan was made has become the pending value. The retention of the
  * restored records begins now. */
 static int open_topic(struct rw_restore *r, const struct rw_action *action, struct rw_arena *arena)
@@ -144,11 +175,10 @@ static int open_topic(struct rw_restore *r, const struct rw_action *action, stru
     if (rc)
         return rc;
     const struct rw_str pending = rw_settings_value(now, RW_RESTORE_PENDING_KEY);
-    const int64_t now_ms = rw_wall_ms(rw_restore_cluster(r)->env->clock);
     struct rw_pair settings[] = {{RW_STR_LIT(RW_CLOSING_KEY),
                                   rw_str_is(pending, RW_RESTORE_INHERITS) ? RW_STR_NULL : pending},
                                  {keys[0], RW_STR_NULL},
-                                 {keys[1], rw_str(rw_arena_printf(arena, "%" PRId64, now_ms))}};
+                                 {keys[1], now_as_text(r->caller->admin, arena)}};
     const size_t n = RW_COUNT(settings) - (rw_settings_number(now, RW_RESTORE_TIME_KEY, 0) == 0);
     struct rw_action opening = *action;
     if (pending.n > 0)
@@ -317,6 +347,8 @@ static int act(struct rw_restore *r, const struct rw_action *action, struct rw_a
         return mark_and_configure(r, action, arena);
     case RW_DO_CREATE:
         return create_topic(r, action, arena);
+    case RW_DO_RESTART_RETENTION:
+        return keep_records(a, &r->plan.topics[action->topic], arena);
     case RW_DO_OPEN:
         return open_topic(r, action, arena);
     case RW_DO_ADD_PARTITIONS:

@@ -87,6 +87,9 @@ RW_MUST int rw_restore_act(struct rw_restore *r, size_t first, size_t end);
 /* One that creates a topic or changes settings. */
 RW_MUST int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
                                  struct rw_arena *arena);
+/* Sets RW_RESTORE_TIME_KEY to now. RW_E_UNSUPPORTED: a node of 0.6.0 rejects that setting. */
+RW_MUST int rw_restore_restart_retention(struct rw_admin *a, const char *topic,
+                                         struct rw_arena *arena);
 /* Until all brokers know that it is open. */
 void rw_restore_await_opening(struct rw_admin *a, const char *topic, struct rw_arena *arena);
 /* schemas.c: a dry run refuses conflicts, and tells what would be added. */

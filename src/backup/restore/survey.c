@@ -2,7 +2,6 @@
  * restore needs no permissions beyond what it restores. */
 #include "backup/restore/steps.h"
 
-#include "admin/restoring.h"
 #include "admin/topics.h"
 #include "backup/ask.h"
 #include "backup/source/source.h"
@@ -41,26 +40,6 @@ int rw_restore_survey_brokers(struct rw_restore *r)
     return RW_OK;
 }
 
-/* Brokers of 0.6.0 reject the time of a restore as an unknown setting. */
-static int try_creation(struct rw_restore *r, const char *name,
-                        const struct rw_create_topics_response **ret_response)
-{
-    struct rw_pair time = {RW_STR_LIT(RW_RESTORE_TIME_KEY), RW_STR_LIT("0")};
-    for (;; r->present.lacks_restore_time = true) {
-        const struct rw_topic_spec topic = {rw_str(name), 1, 1, &time,
-                                            .n_settings = !r->present.lacks_restore_time};
-        void *response = NULL;
-        const int rc = rw_admin_ask(r->caller->admin, RW_CONTROLLER,
-                                    rw_build_create_topics(&r->arena, &topic, 1, true), &response);
-        if (rc)
-            return rc;
-        const struct rw_create_topics_response *m = *ret_response = response;
-        if (r->present.lacks_restore_time || m->n_topics != 1 ||
-            m->topics->error_code != RW_KERR_INVALID_CONFIG)
-            return RW_OK;
-    }
-}
-
 /* A trial tells what a new topic would inherit, but not of Rollway's own keys. If it is refused, so
  * will the topic be, which then says why. */
 int rw_restore_survey_defaults(struct rw_restore *r)
@@ -68,10 +47,13 @@ int rw_restore_survey_defaults(struct rw_restore *r)
     struct rw_known_settings *into = &r->present.defaults;
     into->n = 0;
     for (size_t i = 0; into->n == 0 && i < r->saved.n_topics; i++) {
-        const struct rw_create_topics_response *m = NULL;
+        const struct rw_topic_spec topic = {rw_str(r->present.topics[i].name), 1, .replicas = 1};
+        void *response = NULL;
         if (r->present.topics[i].exists)
             continue;
-        const int rc = try_creation(r, r->present.topics[i].name, &m);
+        const int rc = rw_admin_ask(r->caller->admin, RW_CONTROLLER,
+                                    rw_build_create_topics(&r->arena, &topic, 1, true), &response);
+        const struct rw_create_topics_response *m = response;
         if (rc)
             return rc;
         const int32_t n = m->n_topics == 1 ? (int32_t)rw_max(m->topics->n_configs, 0) : 0;
@@ -118,10 +100,7 @@ int rw_restore_describe_topic(struct rw_restore *r, const char *name, struct rw_
     *into = (struct rw_present_topic){
         there->name, true, .id = there->id, .n_partitions = there->n_partitions,
         .replicas = there->n_partitions > 0 ? there->partitions->n_replicas : -1};
-    const int rc = survey_settings(r, RW_OF_TOPIC(name), &into->settings);
-    r->present.lacks_restore_time |=
-        into->settings.n > 0 && !rw_known_find(into->settings, RW_STR_LIT(RW_RESTORE_TIME_KEY));
-    return rc;
+    return survey_settings(r, RW_OF_TOPIC(name), &into->settings);
 }
 
 void rw_restore_mark_replaced(const struct rw_saved_topic *was, struct rw_present_topic *is)
@@ -207,7 +186,6 @@ int rw_restore_survey_topics(struct rw_restore *r)
 int rw_restore_survey_settings(struct rw_restore *r)
 {
     int rc = RW_OK;
-    r->present.now_ms = rw_wall_ms(rw_restore_cluster(r)->env->clock);
     for (size_t i = 0; !rc && i < r->plan.n_topics; i++) {
         struct rw_present_topic *is = &r->present.topics[i];
         if (r->plan.topics[i].fate == RW_TOPIC_CONTINUED)

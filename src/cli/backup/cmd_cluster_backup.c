@@ -167,7 +167,7 @@ static int add_generation(struct backup *b)
     if (!rw_cli_json(cli))
         rw_cli_note(cli, "generation %s is in %s", b->run.now.name.id, b->place.path.s);
     rw_cluster_copy_tell_missing(&b->run);
-    rw_generation_report_gaps(cli, now, &(struct rw_restore_args){0});
+    rw_generation_report_backup(cli, now);
     if (!b->run.reports_loss && b->run.n_faults > 0)
         return rw_cli_fail(cli, RW_EXIT_PARTLY,
                            "a denied topic needs Read; otherwise rollway cluster health shows what "
@@ -257,7 +257,6 @@ static int run_cluster_backup(struct rw_cli *cli, struct rw_cli_client *client,
                                      .now.manifest = {.data = true, .is_generation = true},
                                      .skips_cold = rw_cli_has(cli, "no-cold"),
                                      .skips_users = rw_cli_has(cli, "no-users"),
-                                     .skips_hidden = rw_cli_has(cli, "visible-only"),
                                      .accepts_loss = rw_cli_has(cli, "accept-loss")};
     (void)arena;
     int status = rw_backup_place_open(cli, rw_cli_operand(cli, 0), &b.place);

@@ -154,7 +154,7 @@ static void tell_the_rest(struct rw_cli *cli, const struct rw_restore *r)
     rw_cli_note(cli, "from generation %s, made %s ago; with %zu users, %zu ACLs and %zu quotas",
                 r->saved.moment, rw_human_ms(age, rw_max(r->present.now_ms - r->saved.time_ms, 0)),
                 n_users, r->args.no_acls ? 0 : a->n_acls, r->args.no_acls ? 0 : a->n_quotas);
-    rw_generation_report_gaps(cli, &r->source->generation.manifest, &r->args);
+    rw_generation_report_restore(cli, &r->source->generation.manifest, &r->args, &r->plan);
     rw_cli_note(cli,
                 "not restored: topic ids, producer ids, the records of aborted and open "
                 "transactions, and queue acknowledgements after the first unacknowledged record");
@@ -379,7 +379,7 @@ const struct rw_command rw_cmd_cluster_restore = {
             "Producers wait until a topic is completely restored. If the command is interrupted, "
             "run it again. Without --replace, a topic that exists with different records is not "
             "changed, and the exit code is 7. It is also 7 if a topic's masks withhold records "
-            "that they cannot check, or if the generation lacks something that is to be restored.",
+            "that they cannot check, or if the generation lacks records that are to be restored.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_restore,

@@ -785,8 +785,8 @@ static int load_chosen(struct restore *r, const struct rw_path *dest,
         return no_backup(r, dest->s, rc);
     if (r->backup.is_generation || all->n > 1)
         rw_cli_note(r->cli, "generation %s, number %zu of %zu", g.name.id, index + 1, all->n);
-    rw_generation_report_gaps(r->cli, &r->backup,
-                              wants_users ? &(struct rw_restore_args){0} : NULL);
+    rw_generation_report_restore(r->cli, &r->backup,
+                                 wants_users ? &(struct rw_restore_args){0} : NULL, NULL);
     rw_generations_later_ends(r->cli, &r->copy, dest->s, all, &g.name, &r->later_ends);
     const struct rw_admin notes = {.tell = print_note, .tell_arg = r->cli};
     r->later_id =

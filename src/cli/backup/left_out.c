@@ -6,6 +6,7 @@
 #include "cli/backup/left_out.h"
 
 #include "backup/generations.h"
+#include "base/assert.h"
 #include "cli/omission.h"
 #include "meta/alerts.h"
 #include "meta/schemas.h"
@@ -19,8 +20,20 @@ static bool wants_topic(const struct rw_restore_args *wanted, struct rw_str topi
     return wanted->n_topics == 0 || rw_restore_names(wanted, topic);
 }
 
+/* The restore then adds nothing to the topic, and at most repairs it. */
+static bool has_original(const struct rw_restore_plan *plan, struct rw_str topic)
+{
+    for (size_t i = 0; plan && i < plan->n_topics; i++) {
+        const struct rw_planned_topic *t = &plan->topics[i];
+        if (rw_str_is(topic, t->was->name))
+            return t->fate == RW_TOPIC_KEPT && rw_uuid_eq(t->is->id, t->was->id);
+    }
+    return false;
+}
+
 /* "[the present ]PARTITION, which ...", or a topic that was being restored and has no copy. */
-static bool lacks_wanted_records(const char *text, const struct rw_restore_args *wanted)
+static bool lacks_wanted_records(const char *text, const struct rw_restore_args *wanted,
+                                 const struct rw_restore_plan *plan)
 {
     const bool is_present = rw_text_begins(rw_str(text), RW_LEFT_OUT_PRESENT);
     const char *name = text + (is_present ? strlen(RW_LEFT_OUT_PRESENT) : 0);
@@ -28,45 +41,50 @@ static bool lacks_wanted_records(const char *text, const struct rw_restore_args 
     if (rw_text_begins(rw_str(which), RW_LEFT_OUT_RESTORING))
         return strcmp(which, RW_LEFT_OUT_RESTORING) == 0 && wanted->n_topics == 0;
     const char *dash = memrchr(name, '-', (size_t)(which - name));
-    return dash && rw_text_begins(rw_str(which), RW_LEFT_OUT_WHICH) &&
-           wants_topic(wanted, (struct rw_str){name, (int32_t)(dash - name)});
+    if (!dash || !rw_text_begins(rw_str(which), RW_LEFT_OUT_WHICH) ||
+        (is_present && rw_text_begins(rw_str(which), RW_LEFT_OUT_WHICH RW_LEFT_OUT_SHRUNK)))
+        return false;
+    const struct rw_str topic = {name, (int32_t)(dash - name)};
+    return wants_topic(wanted, topic) && !has_original(plan, topic);
 }
 
-static bool hides_wanted_state(struct rw_str text, const struct rw_restore_args *wanted)
+static bool is_hidden_by_source(struct rw_str text)
 {
-    if (rw_text_begins(text, RW_LEFT_OUT_OFFSETS) || rw_text_begins(text, RW_LEFT_OUT_QUEUES))
-        return !wanted->no_groups && !wanted->suffix;
-    return wanted->n_topics == 0 &&
-           (rw_text_begins(text, RW_LEFT_OUT_HIDDEN) ||
-            (rw_text_begins(text, RW_LEFT_OUT_SCHEMAS) && !wanted->no_schemas) ||
-            (rw_text_begins(text, RW_LEFT_OUT_ALERTS) && !wanted->no_alerts));
+    static const char *const kinds[] = {RW_LEFT_OUT_HIDDEN, RW_LEFT_OUT_OFFSETS, RW_LEFT_OUT_QUEUES,
+                                        RW_LEFT_OUT_SCHEMAS, RW_LEFT_OUT_ALERTS};
+    for (size_t i = 0; i < RW_COUNT(kinds); i++)
+        if (rw_text_begins(text, kinds[i]))
+            return true;
+    return false;
 }
+
+struct request {
+    const struct rw_restore_args *wanted; /* NULL: nothing is an omission */
+    const struct rw_restore_plan *plan;
+    bool wants_users, wants_hidden;
+};
 
 /* NULL: it is no omission. */
-static const char *hint_for_omission(struct rw_cli *cli, const struct rw_backup *manifest,
-                                     const char *text, const struct rw_restore_args *wanted)
+static const char *hint_for_omission(const char *text, const struct request *r)
 {
-    if (lacks_wanted_records(text, wanted))
+    if (lacks_wanted_records(text, r->wanted, r->plan))
         return "rollway backup list shows what each generation lacks";
-    if (rw_text_begins(rw_str(text), RW_LEFT_OUT_NEEDED) && !wanted->no_schemas &&
-        wanted->n_topics == 0)
+    if (rw_text_begins(rw_str(text), RW_LEFT_OUT_NEEDED) && !r->wanted->no_schemas &&
+        r->wanted->n_topics == 0)
         return "the backup's user needs Read and DescribeConfigs on the topic " RW_SCHEMAS_TOPIC
                ", by its name";
-    if (rw_text_begins(rw_str(text), RW_LEFT_OUT_USERS " (") && wanted->n_topics == 0 &&
-        !rw_cli_has(cli, "no-users"))
+    if (r->wants_users && rw_text_begins(rw_str(text), RW_LEFT_OUT_USERS " ("))
         return "--no-users skips them";
-    if (hides_wanted_state(rw_str(text), wanted) &&
-        !rw_generation_leaves_out(manifest, RW_LEFT_OUT_INVISIBLE))
+    if (r->wants_hidden && is_hidden_by_source(rw_str(text)))
         return "back up as a super user, or with --visible-only to skip what the source hides";
     return NULL;
 }
 
-void rw_generation_report_gaps(struct rw_cli *cli, const struct rw_backup *manifest,
-                               const struct rw_restore_args *wanted)
+static void report(struct rw_cli *cli, const struct rw_backup *manifest, struct request r)
 {
     const char *text, *last_hint = NULL;
     for (size_t at = 0; (text = rw_backup_next_fact(manifest, RW_FACT_LEFT_OUT, &at));) {
-        const char *hint = wanted ? hint_for_omission(cli, manifest, text, wanted) : NULL;
+        const char *hint = r.wanted ? hint_for_omission(text, &r) : NULL;
         if (hint)
             rw_cli_omit(cli, hint == last_hint ? NULL : hint, "not in this generation: %s", text);
         else
@@ -79,5 +97,20 @@ void rw_generation_report_gaps(struct rw_cli *cli, const struct rw_backup *manif
 
 void rw_generation_tell_gaps(struct rw_cli *cli, const struct rw_backup *manifest)
 {
-    rw_generation_report_gaps(cli, manifest, NULL);
+    report(cli, manifest, (struct request){0});
+}
+
+void rw_generation_report_backup(struct rw_cli *cli, const struct rw_backup *manifest)
+{
+    report(cli, manifest,
+           (struct request){&(struct rw_restore_args){0},
+                            .wants_users = !rw_cli_has(cli, "no-users"),
+                            .wants_hidden = !rw_cli_has(cli, "visible-only")});
+}
+
+void rw_generation_report_restore(struct rw_cli *cli, const struct rw_backup *manifest,
+                                  const struct rw_restore_args *wanted,
+                                  const struct rw_restore_plan *plan)
+{
+    report(cli, manifest, (struct request){wanted, .plan = plan});
 }

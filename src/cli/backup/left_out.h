@@ -1,4 +1,5 @@
-/* Reports what a generation lacks, and decides which of that makes a command's result partial. */
+/* Reports what a generation lacks, and decides which of that makes a command's result partial
+ * (cli/omission.h). */
 #pragma once
 
 #include "backup/manifest.h"
@@ -7,7 +8,11 @@
 
 /* Notes what it lacks, and what only earlier generations have. */
 void rw_generation_tell_gaps(struct rw_cli *cli, const struct rw_backup *manifest);
-/* The same for a command that makes or restores it. What is `wanted`, and was not excluded by this
- * command's --no-users or by an option of the backup, is an omission (cli/omission.h). */
-void rw_generation_report_gaps(struct rw_cli *cli, const struct rw_backup *manifest,
-                               const struct rw_restore_args *wanted);
+/* For the backup that made it. Data is an omission unless --no-users or --visible-only covers it.
+ */
+void rw_generation_report_backup(struct rw_cli *cli, const struct rw_backup *manifest);
+/* For its restore. Holes in what is `wanted` are omissions, but not the kinds of state that the
+ * backup never had. `plan` may be NULL. */
+void rw_generation_report_restore(struct rw_cli *cli, const struct rw_backup *manifest,
+                                  const struct rw_restore_args *wanted,
+                                  const struct rw_restore_plan *plan);

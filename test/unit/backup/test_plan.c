@@ -163,6 +163,8 @@ static void act(const struct rw_action *a)
         to->users[to->n_users++] = *a->user;
     if (a->kind == RW_DO_CREATE || a->kind == RW_DO_CONFIGURE || a->kind == RW_DO_OPEN)
         configure(a);
+    if (a->kind == RW_DO_RESTART_RETENTION)
+        set(&m.is.settings, RW_RESTORE_TIME_KEY, "now", OWN);
     if (a->kind == RW_DO_SET_POSITIONS)
         set_position(a->positions);
     if (a->kind == RW_DO_COPY_RECORDS || a->kind == RW_DO_TAKE_UP) {
@@ -205,7 +207,7 @@ static void check_whole(const char *largest_batch)
     assert_true(has("rollway.mask.fields", "old") && has("retention.ms", "100") &&
                 has("retention.bytes", "-1"));
     assert_true(has(RW_CLOSING_KEY, largest_batch) && has(RW_RESTORE_PENDING_KEY, NULL));
-    assert_int_equal(m.is.settings.n, 5);
+    assert_int_equal(m.is.settings.n, 5 + has(RW_RESTORE_TIME_KEY, "now"));
 }
 
 /* ---- the tests ---- */
@@ -348,7 +350,7 @@ static void a_minimum_isr_of_fewer_replicas_is_not_carried_over(void **state)
         int32_t had_replicas;
         enum rw_setting_origin origin;
         const char *had, *gets;
-    } cases[] = {{1, OWN, "1", NULL},      {3, OWN, "1", "1"},   {1, TOLD, "1", NULL},
+    } cases[] = {{1, OWN, "1", NULL},      {3, OWN, "1", "1"},  {1, TOLD, "1", NULL},
                  {1, BUILT_IN, "1", NULL}, {3, TOLD, "3", "3"}, {2, OWN, "2", "2"}};
     for (size_t i = 0; i < RW_COUNT(cases); i++) {
         begin(RW_RECORDS_ARE_COPIED);
@@ -370,17 +372,14 @@ static void a_minimum_isr_of_fewer_replicas_is_not_carried_over(void **state)
 static void retention_counts_from_the_restore(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < RW_COUNT(sources); i++) {
-        begin(sources[i]);
-        m.present.now_ms = 500;
-        assert_true(restore(ALL) == RW_TOPIC_CREATED && has(RW_RESTORE_TIME_KEY, "500"));
-    }
-    begin(RW_RECORDS_ARE_COPIED);
-    m.present.now_ms = 500;
-    m.present.lacks_restore_time = true;
-    assert_int_equal(restore(ALL), RW_TOPIC_REFUSED);
-    m.args.keeps_expired = true;
-    assert_true(restore(ALL) == RW_TOPIC_CREATED && has(RW_RESTORE_TIME_KEY, NULL));
+    for (size_t i = 0; i < RW_COUNT(sources); i++)
+        for (int64_t age_ms = 50; age_ms <= 51; age_ms++) {
+            begin(sources[i]);
+            set(&m.saved.defaults, "cleanup.policy", "delete", BUILT_IN);
+            m.present.now_ms = age_ms;
+            assert_true(restore(ALL) == RW_TOPIC_CREATED && has(RW_RESTORE_TIME_KEY, "now"));
+            assert_int_equal(m.plan.topics->is_expiring, age_ms > 50);
+        }
 }
 
 static void a_copy_gets_the_acls_of_its_original_and_no_positions(void **state)
