@@ -39,7 +39,7 @@ struct rw_log_config {
                                   synced after small appends; 0: never */
 };
 
-/* The retention.ms that applies now. Restored records stay for a full period, whatever their age. */
+/* The retention.ms that applies now: restored records of any age stay for a full period. */
 static inline int64_t rw_log_age_max_ms(const struct rw_log_config *c, int64_t now_ms)
 {
     return c->restored_ms > 0 && now_ms - c->restored_ms <= c->retention_ms ? -1 : c->retention_ms;

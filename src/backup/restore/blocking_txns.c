@@ -29,8 +29,9 @@ static int abort_if_ongoing(struct rw_admin *a, int32_t coordinator, struct rw_s
         return rc;
     rc = rw_admin_fence_producer(a, coordinator, m->transaction_states, arena);
     if (!rc)
-        rw_admin_tell(a, "aborted the transaction of %.*s, which was open in %s; restart that producer",
-                      id.n, id.p, topic);
+        rw_admin_tell(
+            a, "aborted the transaction of %.*s, which was open in %s; restart that producer", id.n,
+            id.p, topic);
     return rc;
 }
 

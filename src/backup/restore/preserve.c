@@ -163,7 +163,8 @@ static int copy_partitions(struct preserving *p, const struct rw_present_topic *
 int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topic *from,
                                 const struct rw_present_topic *to)
 {
-    struct preserving p = {a, .abort_at_us = rw_cluster_now(a->cluster) + COMMIT_US, .batcher = {.take = write_batch, .err = a->err}};
+    struct preserving p = {a, .abort_at_us = rw_cluster_now(a->cluster) + COMMIT_US,
+                           .batcher = {.take = write_batch, .err = a->err}};
     int rc = RW_OK;
     rw_builder_init(&p.batcher.builder);
     rw_batch_writer_init(&p.writer, a->cluster);

@@ -131,12 +131,13 @@ static int64_t start_by_rows(const struct rw_partition *p, int64_t now_ms)
     const struct rw_log_config *c = &p->config.log;
     if (p->part.role != RW_PART_LEADER || !c->cleanup_delete || !rw_partition_has_cold(p))
         return p->part.start;
+    const int64_t age_max_ms = rw_log_age_max_ms(c, now_ms);
     return rw_cold_rows_retain(p->rows,
                                &(struct rw_cold_retention){.start = p->part.start,
                                                            .local_start = p->part.local_start,
                                                            .local_bytes = rw_partition_bytes(p),
                                                            .bytes_max = c->retention_bytes,
-                                                           .age_max_ms = rw_log_age_max_ms(c, now_ms),
+                                                           .age_max_ms = age_max_ms,
                                                            .now_ms = now_ms});
 }
 
