@@ -7,7 +7,7 @@ import time
 
 import checks
 from commands import CONFLICT, NOT_FOUND, PARTLY, UNHEALTHY, Trap
-from kit import new_topic, until
+from kit import new_topic, options, until
 from ledger import CLUSTER, NEVER, Backup, Span
 from rows import Row
 
@@ -96,7 +96,8 @@ def readers(w, topic):
 def back_up(w, *more, is_slow=True):
     with Backup() as backup:
         w.ledger.backups.append(backup)
-        users = [] if w.plan.has_passphrase else ["--no-users"]
+        is_old = w.program != options.program  # it leaves users out without being told
+        users = [] if w.plan.has_passphrase or is_old else ["--no-users"]
         done = w.run("cluster", "backup", *w.backup, *users, *more, is_slow=is_slow)
     backup.status = done.status
     names_damage = done.status in (PARTLY, UNHEALTHY) and any(map(backup.meets, w.damages))
