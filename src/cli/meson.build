@@ -4,7 +4,7 @@
 cli_sources = files(
   'suggest.c', 'option_hints.c', 'parse.c', 'help/help.c', 'help/man.c', 'help/config_docs.c', 'help/complete.c', 'table.c',
   'times.c', 'offsets.c', 'printable.c', 'record/format_parse.c', 'record/format_render.c', 'record/format_unpack.c', 'record/format_read.c',
-  'cli.c', 'input_file.c', 'private_files.c', 'progress_bar.c', 'connect.c',
+  'cli.c', 'omission.c', 'input_file.c', 'private_files.c', 'progress_bar.c', 'connect.c',
   'record/record_json.c', 'record/record_read.c', 'ranges.c', 'gone.c', 'admin/results.c', 'admin/describe_configs.c', 'admin/alter_configs.c',
   'record/partitioners.c', 'cmd_produce.c', 'cmd_consume.c', 'admin/cmd_topic.c', 'admin/cmd_topic_describe.c', 'admin/cmd_topic_change.c',
   'admin/cmd_topic_give_up.c',
@@ -36,7 +36,7 @@ cli_sources = files(
   'log/uncommitted.c', 'log/cmd_export.c', 'log/home.c', 'log/checkpoints.c', 'log/absent.c', 'log/journal_check.c', 'backup/in_bucket.c', 'backup/cmd_backup.c',
   'backup/plan.c', 'backup/missing.c', 'backup/set_aside.c', 'backup/cmd_restore.c', 'backup/restore_readers.c', 'backup/dir_moment.c',
   'log/replica.c', 'log/difference.c', 'log/cmd_compare.c',
-  'backup/place.c', 'backup/choice.c', 'backup/verify.c', 'backup/prune.c', 'backup/cmd_generations.c',
+  'backup/place.c', 'backup/choice.c', 'backup/left_out.c', 'backup/verify.c', 'backup/prune.c', 'backup/cmd_generations.c',
   'backup/users.c', 'backup/cmd_cluster_backup.c', 'backup/restore_metadata.c',
   'backup/threads.c',
   'backup/cmd_cluster_restore.c',

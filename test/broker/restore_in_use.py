@@ -63,6 +63,20 @@ def interrupt_replacing(b):
     return late
 
 
+@scenario("--replace aborts a transaction that stays open in the closed topic, and no other")
+def _():
+    b = delete_after_backup(Broker(*FEW))
+    b.create("other")
+    elsewhere = Producer(b, "elsewhere")
+    elsewhere.init()
+    elsewhere.write("other", 0, b"open")
+    run, late = begin_replacing(b)
+    same(0, run.wait(), text_of("out"))
+    assert "aborted the transaction of late" in text_of("out"), text_of("out")
+    same(("PRODUCER_FENCED", "NONE"), (late.end(True), elsewhere.end(True)))
+    check_restored(b)
+
+
 @scenario("--replace finds the deleted topic behind a later backup, and preserves its namesake")
 def _():
     b = delete_after_backup(Secured(*FEW, anonymous_admin=True))
@@ -131,7 +145,7 @@ def _():
     b = delete_after_backup(Broker(*FEW))
     late = interrupt_replacing(b)
     same("NOT_ENOUGH_REPLICAS", b.produce("t", 0, ["waits"])[0])
-    b.rollway("cluster", "backup", "backup")
+    b.rollway("cluster", "backup", "backup", status=7)  # it lacks the closed topics
     same("NONE", late.end(True))
     restore(b, "t", "--replace")
     check_restored(b)
@@ -259,10 +273,10 @@ def _():
     for number in range(2, 103):
         b.write("t", ["plain"], key=framed(number, b"abc").decode())
     for _ in range(2):
-        done = b.try_rollway("cluster", "backup", "backup")
+        done = b.try_rollway("cluster", "backup", "backup", "--visible-only")
         same((0, True), (done.returncode, "hidden schemas of t," in done.stderr), done.stderr)
     b.write("t", [framed(1).decode()])
-    done = b.try_rollway("cluster", "backup", "another")
+    done = b.try_rollway("cluster", "backup", "another", "--visible-only")
     same((7, True), (done.returncode, "needed to decode t-0" in done.stderr), done.stderr)
 
 

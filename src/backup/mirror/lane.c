@@ -50,9 +50,10 @@ static void note_end(struct rw_copy *c, int64_t end, int64_t stable_end, int64_t
     struct rw_copy_progress *p = &c->progress;
     if (end > p->end || end >= stable_end) {
         p->stop = c->transcript.stop;
-        p->trouble_ms = 0;
+        p->failing_since_ms = 0;
     }
     p->end = end;
+    p->epoch = c->from_epoch;
     if (end < c->stable_end && end < stable_end)
         return;
     p->current_ms = end >= stable_end ? asked_ms : c->stable_ms;

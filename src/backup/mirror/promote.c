@@ -104,8 +104,8 @@ static const char *find_obstacle(struct rw_promotion *p, const struct rw_mirror 
         return "the copy is behind";
     const struct rw_copy_progress progress = rw_followed_progress(m, laggard);
     return rw_arena_printf(p->arena, "%s-%d lacks records: %s", laggard->topic, laggard->index,
-                           progress.trouble_ms
-                               ? progress.trouble
+                           progress.failing_since_ms
+                               ? progress.error
                                : "it is behind, or the source has an open transaction");
 }
 
@@ -155,7 +155,7 @@ static int make_round(struct rw_promotion *p, struct rw_mirror *m)
 {
     const char *movement = "the copy has only just caught up";
     int rc = rw_mirror_plan(m);
-    if (!p->is_forced && (rc == RW_E_AUTH || rc == RW_E_INVAL))
+    if (m->caller->needs_choice || (!p->is_forced && (rc == RW_E_AUTH || rc == RW_E_INVAL)))
         return rc;
     if (!rc && m->stored)
         movement = find_movement(p, &m->round->restore.saved, &m->stored->restore.saved);
@@ -210,7 +210,7 @@ static bool has_unchecked_copy(const struct rw_mirror *m)
         const struct rw_followed *f = rw_followed_of(it);
         for (int32_t i = 0; i < f->n; i++) {
             const struct rw_copy_progress progress = rw_followed_progress(m, f->copies[i]);
-            if (progress.end < 0 && !progress.stop && !progress.trouble_ms)
+            if (progress.end < 0 && !progress.stop && !progress.failing_since_ms)
                 return true;
         }
     }
@@ -325,6 +325,32 @@ int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 
 /* ---- opening ---- */
 
+/* Its retention was suspended, and would now delete records that the source no longer serves, or
+ * that it keeps only because it was restored. Such a topic counts as restored. */
+static bool needs_full_retention(const struct rw_promotion *p, const struct rw_mirror *m,
+                                 const struct rw_seen_topic *t)
+{
+    const struct rw_seen_topic *was =
+        m->round ? rw_seen_topic(&m->round->there, t->there->name) : NULL;
+    return p->obstacle || !was || rw_known_own(was->settings, RW_RESTORE_TIME_KEY).n > 0;
+}
+
+/* A cluster that cannot store the time must not be kept from taking over. */
+static int restart_retention(const struct rw_promotion *p, struct rw_mirror *m)
+{
+    for (const struct rw_seen_topic *t = p->seen.at; t < p->seen.at + p->seen.n; t++) {
+        if (!is_chosen(p, m, t) || !rw_seen_awaits_promotion(t) || !needs_full_retention(p, m, t))
+            continue;
+        const int rc = rw_restore_restart_retention(&m->target, t->there->name, p->arena);
+        if (rc == RW_E_UNSUPPORTED)
+            rw_admin_tell(&m->target, "warning: until all nodes are upgraded, retention deletes "
+                                      "expired records as soon as a topic is promoted");
+        else if (rc)
+            return rc;
+    }
+    return RW_OK;
+}
+
 /* The origin and the time stay, by which a mirror knows that the topic was promoted. */
 int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
 {
@@ -332,7 +358,7 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
                                         RW_MIRROR_ALL_KEY,      RW_MIRROR_EXCLUDE_KEY,
                                         RW_MIRROR_GAP_KEY,      RW_MIRROR_DIVERGED_KEY};
     struct rw_setting_change *changes =
-        rw_admin_rows(p->arena, (int32_t)((1 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
+        rw_admin_rows(p->arena, (int32_t)((2 + RW_COUNT(marks)) * p->seen.n), sizeof(*changes));
     struct rw_arena scratch = {0};
     int32_t n = 0;
     for (const struct rw_seen_topic *t = p->seen.at; t < p->seen.at + p->seen.n; t++) {
@@ -346,8 +372,11 @@ int rw_promotion_open(struct rw_promotion *p, struct rw_mirror *m)
                 rw_setting_becomes(of, RW_STR_LIT(RW_CLOSING_KEY), rw_known_pending(t->settings));
         for (size_t i = 0; i < RW_COUNT(marks); i++)
             changes[n++] = rw_setting_becomes(of, rw_str(marks[i]), RW_STR_NULL);
+        if (rw_known_own(t->settings, RW_MIRROR_EPOCHS_KEY).p) /* 0.6.0 rejects the key */
+            changes[n++] = rw_setting_becomes(of, RW_STR_LIT(RW_MIRROR_EPOCHS_KEY), RW_STR_NULL);
     }
-    const int rc = rw_admin_apply_changes(&m->target, changes, n, p->arena);
+    int rc = restart_retention(p, m);
+    rc = rc ? rc : rw_admin_apply_changes(&m->target, changes, n, p->arena);
     if (rc || n == 0)
         return rc;
     rw_restore_await_opening(&m->target, changes[n - 1].of.name.p, &scratch);

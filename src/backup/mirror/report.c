@@ -9,7 +9,7 @@
 
 enum {
     FORGETS_MS = 120000, /* what no round has said for so long */
-    TROUBLE_MS = 10000,  /* an election is no fault */
+    FAILING_MS = 10000,  /* an election is no fault */
     HELD_MS = 30000
 };
 
@@ -59,6 +59,13 @@ void rw_mirror_tell_fault(void *mirror, const char *text, const char *hint)
     m->n_faults++;
     if (is_news(m, text))
         rw_restore_fault(m->caller, hint && *hint ? hint : NULL, "%s", text);
+}
+
+void rw_mirror_tell_omission(struct rw_mirror *m, const char *text, const char *hint)
+{
+    m->has_omitted = true;
+    if (is_news(m, text))
+        rw_restore_fault(m->caller, hint, "%s", text);
 }
 
 void rw_mirror_tell_failure(struct rw_mirror *m, int rc)
@@ -217,9 +224,8 @@ void rw_round_tell_stalls(struct rw_mirror *m)
             if (p.stop)
                 rw_restore_fault(&m->once, RW_MIRROR_ANEW_HINT, "%s-%d is stopped: %s", f->topic, i,
                                  rw_mirror_stop_text(p.stop));
-            else if (p.trouble_ms && now_ms - p.trouble_ms > TROUBLE_MS)
-                rw_restore_fault(&m->once, NULL, "a partition of %s waits: %s", f->topic,
-                                 p.trouble);
+            else if (p.failing_since_ms && now_ms - p.failing_since_ms > FAILING_MS)
+                rw_restore_fault(&m->once, NULL, "a partition of %s waits: %s", f->topic, p.error);
         }
     }
     if (m->args.no_groups || now_ms - m->positions_ms < HELD_MS || m->stored == m->round)
@@ -299,7 +305,7 @@ void rw_mirror_put_metrics(const struct rw_mirror *m, struct rw_buf *out)
     put_single(out, "positions_age_seconds", "Age of the mirrored committed offsets of groups.",
                (double)(rw_mirror_now_ms(m) - m->positions_ms) / 1000);
     put_single(out, "faults", "Errors in the last round; the mirror's output lists them.",
-               m->n_last_faults);
+               m->n_last_faults + m->has_omitted);
     put_single(out, "copied_bytes_total", "Bytes of records that were read from the source.",
                (double)rw_mirror_totals(m).bytes);
 }

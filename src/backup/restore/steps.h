@@ -87,6 +87,9 @@ RW_MUST int rw_restore_act(struct rw_restore *r, size_t first, size_t end);
 /* One that creates a topic or changes settings. */
 RW_MUST int rw_restore_configure(struct rw_restore *r, const struct rw_action *action,
                                  struct rw_arena *arena);
+/* Sets RW_RESTORE_TIME_KEY to now. RW_E_UNSUPPORTED: a node of 0.6.0 rejects that setting. */
+RW_MUST int rw_restore_restart_retention(struct rw_admin *a, const char *topic,
+                                         struct rw_arena *arena);
 /* Until all brokers know that it is open. */
 void rw_restore_await_opening(struct rw_admin *a, const char *topic, struct rw_arena *arena);
 /* schemas.c: a dry run refuses conflicts, and tells what would be added. */
@@ -106,6 +109,9 @@ RW_MUST int rw_restore_has_copy_of(struct rw_restore *r, const char *topic, stru
 /* preserve.c */
 RW_MUST int rw_restore_preserve_records(struct rw_admin *a, const struct rw_present_topic *from,
                                         const struct rw_present_topic *to);
+/* blocking_txns.c: those that have records in the partition, if this user may describe them. */
+RW_MUST int rw_restore_abort_blocking_txns(struct rw_admin *a, const struct rw_topic *t,
+                                           int32_t partition);
 /* take_up.c */
 RW_MUST int rw_restore_take_up(struct rw_restore *r, size_t topic);
 RW_MUST int rw_restore_check_holes(struct rw_restore *r);

@@ -163,6 +163,8 @@ static void act(const struct rw_action *a)
         to->users[to->n_users++] = *a->user;
     if (a->kind == RW_DO_CREATE || a->kind == RW_DO_CONFIGURE || a->kind == RW_DO_OPEN)
         configure(a);
+    if (a->kind == RW_DO_RESTART_RETENTION)
+        set(&m.is.settings, RW_RESTORE_TIME_KEY, "now", OWN);
     if (a->kind == RW_DO_SET_POSITIONS)
         set_position(a->positions);
     if (a->kind == RW_DO_COPY_RECORDS || a->kind == RW_DO_TAKE_UP) {
@@ -205,7 +207,7 @@ static void check_whole(const char *largest_batch)
     assert_true(has("rollway.mask.fields", "old") && has("retention.ms", "100") &&
                 has("retention.bytes", "-1"));
     assert_true(has(RW_CLOSING_KEY, largest_batch) && has(RW_RESTORE_PENDING_KEY, NULL));
-    assert_int_equal(m.is.settings.n, 5);
+    assert_int_equal(m.is.settings.n, 5 + has(RW_RESTORE_TIME_KEY, "now"));
 }
 
 /* ---- the tests ---- */
@@ -340,6 +342,46 @@ static void an_inherited_value_yields_unless_that_costs_records(void **state)
         }
 }
 
+static void a_minimum_isr_of_fewer_replicas_is_not_carried_over(void **state)
+{
+    (void)state;
+    static const char key[] = "min.insync.replicas";
+    static const struct {
+        int32_t had_replicas;
+        enum rw_setting_origin origin;
+        const char *had, *gets;
+    } cases[] = {{1, OWN, "1", NULL},      {3, OWN, "1", "1"},  {1, TOLD, "1", NULL},
+                 {1, BUILT_IN, "1", NULL}, {3, TOLD, "3", "3"}, {2, OWN, "2", "2"}};
+    for (size_t i = 0; i < RW_COUNT(cases); i++) {
+        begin(RW_RECORDS_ARE_COPIED);
+        m.was.replicas = cases[i].had_replicas;
+        m.args.replicas = 3;
+        set(cases[i].origin == OWN ? &m.was.settings : &m.saved.defaults, key, cases[i].had,
+            cases[i].origin);
+        set(&m.present.defaults, key, "2", BUILT_IN);
+        assert_true(restore(ALL) == RW_TOPIC_CREATED && has(key, cases[i].gets));
+    }
+    begin(RW_RECORDS_ARE_COPIED);
+    m.was.replicas = 1;
+    m.args.replicas = 3;
+    set(&m.saved.access.resources->settings, key, "1", OWN);
+    set(&m.present.defaults, key, "1", TOLD);
+    assert_true(restore(ALL) == RW_TOPIC_CREATED && has(key, "2"));
+}
+
+static void retention_counts_from_the_restore(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < RW_COUNT(sources); i++)
+        for (int64_t age_ms = 50; age_ms <= 51; age_ms++) {
+            begin(sources[i]);
+            set(&m.saved.defaults, "cleanup.policy", "delete", BUILT_IN);
+            m.present.now_ms = age_ms;
+            assert_true(restore(ALL) == RW_TOPIC_CREATED && has(RW_RESTORE_TIME_KEY, "now"));
+            assert_int_equal(m.plan.topics->is_expiring, age_ms > 50);
+        }
+}
+
 static void a_copy_gets_the_acls_of_its_original_and_no_positions(void **state)
 {
     (void)state;
@@ -465,6 +507,8 @@ int main(void)
         cmocka_unit_test(an_empty_topic_keeps_its_settings_and_is_told_of_its_replicas),
         cmocka_unit_test(records_that_cannot_be_compared_need_the_recorded_origin),
         cmocka_unit_test(an_inherited_value_yields_unless_that_costs_records),
+        cmocka_unit_test(a_minimum_isr_of_fewer_replicas_is_not_carried_over),
+        cmocka_unit_test(retention_counts_from_the_restore),
         cmocka_unit_test(a_copy_gets_the_acls_of_its_original_and_no_positions),
         cmocka_unit_test(positions_go_back_where_a_topic_is_only_in_the_earlier_source),
         cmocka_unit_test(only_a_later_topic_of_the_bucket_replaces_the_saved_one),
