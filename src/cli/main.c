@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/connect.h"
 #include "cli/help/help.h"
+#include "cli/omission.h"
 #include "cli/protobuf_loader.h"
 #include "cli/times.h"
 #include "os/machine.h"
@@ -178,7 +179,7 @@ int main(int argc, char **argv)
                 as_logger ? as_logger : argv);
     if (rw_cli_json(&cli))
         rw_on_out_of_memory(exit_out_of_memory_as_json);
-    int rc = dispatch(&cli);
+    int rc = rw_cli_outcome(dispatch(&cli));
     if (rw_cli_json(&cli) && prints_text(&cli))
         wrap_text(&cli);
     if (rc == RW_EXIT_USAGE && as_logger)
