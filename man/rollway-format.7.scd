@@ -81,7 +81,7 @@ value without a key.
 *-f json* reads lines of JSON as *rollway consume --json*, *rollway log export -f json* and *kcat -C -J* write them.
 The key, value, headers and timestamp are used, and the topic, partition and offset are ignored. JSON *null* is a null key or
 value, and binary data is written as *{"base64":"..."}*. A line without a value, or with a misspelt field name, is rejected.
-A *null* value must be explicit, because it deletes its key from a compacted topic.
+Any other unknown field is omitted, and the exit status is then 7. A *null* value must be explicit, because it deletes its key from a compacted topic.
 
 # OFFSETS
 

@@ -10,6 +10,7 @@
 #include "base/out_of_memory.h"
 #include "cli/group/member.h"
 #include "cli/offsets.h"
+#include "cli/omission.h"
 #include "cli/progress_bar.h"
 #include "cli/ranges.h"
 #include "cli/record/record_json.h"
@@ -89,7 +90,9 @@ static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p,
                                    : stored >= 0 ? from[i]
                                                  : fresh,
                                    starts[i], high_watermarks[i]);
-        if (stored >= 0 && stored != from[i])
+        if (stored >= 0 && stored < starts[i])
+            rw_cli_omit_deleted(c->cli, t->name, p[i], stored, starts[i]);
+        else if (stored >= 0 && stored != from[i])
             rw_cli_note(c->cli, "%s, partition %d has no offset %lld: continuing at %lld", t->name,
                         p[i], (long long)stored, (long long)from[i]);
     }
@@ -616,7 +619,8 @@ const struct rw_command rw_cmd_consume = {
         "use. Reading starts at the group's committed offsets, and -o applies only to partitions "
         "without one. -e exits at the end of this member's partitions. The offsets of records "
         "written to standard output are committed every second, before a rebalance and on exit. If "
-        "the command is killed, the last records are delivered again.\n\n"
+        "the command is killed, the last records are delivered again. If records were deleted "
+        "before the group read them, the exit status is 7.\n\n"
         "The format (-f) consists of fields and text: %t topic, %p partition, %o offset, %k key, "
         "%v value, %d timestamp, %e leader epoch, %h{%k=%v } headers, %T %K %V lengths, %H number "
         "of headers, %x %y producer id and epoch, %a{compression}, %[ %| %] log start, last stable "
@@ -629,8 +633,8 @@ const struct rw_command rw_cmd_consume = {
         "key, value, headers. Bytes that are not UTF-8 are {\"base64\":\"...\"}.\n\n"
         "With --decode, a key or value that refers to a schema in the registry is printed as JSON "
         "in every format. --json then adds key_schema, value_schema, and the fields that `produce "
-        "-f json` needs for an exact copy. Records that cannot be decoded are printed unchanged "
-        "and counted on standard error; --json gives the reason in decode_error.",
+        "-f json` needs for an exact copy. Records that cannot be decoded are printed unchanged, "
+        "and the exit status is then 7; --json gives the reason in decode_error.",
     .options = options,
     .examples = examples,
     .run = run_consume,

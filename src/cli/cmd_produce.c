@@ -14,6 +14,7 @@
 #include "base/encoding.h"
 #include "base/mem.h"
 #include "cli/connect.h"
+#include "cli/omission.h"
 #include "cli/record/format.h"
 #include "base/json.h"
 #include "cli/progress_bar.h"
@@ -272,8 +273,8 @@ static int send_json(struct produce *p, const struct input *in, struct rw_str li
     }
     if (r.unknown.p && !p->told) {
         p->told = true;
-        rw_cli_note(p->cli, RW_RECORD_JSON_UNKNOWN, (long long)in->taken + 1, (int)r.unknown.n,
-                    r.unknown.p);
+        rw_cli_omit(p->cli, rw_record_json_hint, RW_RECORD_JSON_UNKNOWN, (long long)in->taken + 1,
+                    (int)r.unknown.n, r.unknown.p);
     }
     struct rw_record record = {.timestamp = r.has_timestamp ? r.timestamp : RW_TIMESTAMP_NOW,
                                .key = p->key && !r.key.p ? rw_slice(p->key, strlen(p->key)) : r.key,

@@ -92,8 +92,11 @@ holds() { [ "$(sort -n "${@:2}")" = "$(seq "$1")" ]; }
     "$R" group reset "$T" -t "$T" --to start
     "$R" topic trim "$T" -o 4 --yes
     group_is '.lag == 24'
-    [ "$("$R" consume "$T" -g "$T" -o end -e 2>err | wc -l)" = 24 ]
-    grep "has no offset 0: continuing at 4" err
+    run "$R" consume "$T" -g "$T" -o end -e -f '%o is read\n'
+    [ "$status" = 7 ]
+    [ "$(grep -c 'is read' <<<"$output")" = 24 ]
+    grep "offsets 0 to 3 were deleted before they were read" <<<"$output"
+    "$R" consume "$T" -g "$T" -e
 }
 
 @test "a reader that deletion overtakes goes on at the new start" {

@@ -235,8 +235,9 @@ LINES
     "$RW_BIN" log import -f json a <in
     "$RW_BIN" log export -f json a >out
     cmp in out
-    printf '{"value":"\\u00e9\\ud83d\\ude00\\/","unknown":[1,{"a":[null,true,-1.5e3]}],"timestamp":1}' |
-        "$RW_BIN" log import -f json b
+    printf '{"value":"\\u00e9\\ud83d\\ude00\\/","unknown":[1,{"a":[null,true,-1.5e3]}],"timestamp":1}' >in
+    run "$RW_BIN" log import -f json b <in
+    [ "$status" -eq 7 ]
     [ "$("$RW_BIN" log export b)" = "é😀/" ]
 }
 

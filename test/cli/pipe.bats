@@ -57,6 +57,22 @@ END
     [ "$("$R" consume to -o start -e | wc -l)" = 9 ]
 }
 
+@test "records that were deleted before they were read make that run partial, also after a run that read nothing" {
+    "$R" topic create overtaken -p 1
+    "$R" pipe overtaken -e --to-file archive
+    seq 30 | "$R" produce overtaken
+    "$R" topic trim overtaken -o 25 --yes
+    run "$R" pipe overtaken -e -q --json --to-file archive
+    [ "$status" -eq 7 ]
+    [[ $output == *"offsets 0 to 24 were deleted"*'"deleted":25'* ]]
+    seq 5 | "$R" produce overtaken
+    "$R" topic trim overtaken -o 35 --yes
+    run "$R" pipe overtaken -e --to-file archive
+    [ "$status" -eq 7 ]
+    "$R" pipe overtaken -e --to-file archive
+    cmp archive <(seq 26 30)
+}
+
 @test "standard input into a topic: syslog as JSON, with a key" {
     printf '%s\n' '<34>1 2026-10-11T22:14:15.003Z host1 su 42 ID47 [x@1 user="root"] it failed' \
         '<13>Oct 11 22:14:16 host2 cron[7]: done' | "$R" pipe - --parse syslog -f json --to-topic logs -k host

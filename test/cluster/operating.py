@@ -82,9 +82,9 @@ def _():
         (4, ("drain", 3)),
         (4, ("remove", 3)),
         (4, ("grow",)),
-        (0, ("rebalance",)),
-        (0, ("maintenance", "on", 3)),
-        (0, ("maintenance", "status")),
+        (7, ("rebalance",)),
+        (7, ("maintenance", "on", 3)),
+        (7, ("maintenance", "status")),
     ):
         done = c[1].try_rollway("cluster", *words)
         assert done.returncode == status and "may not describe" in done.stderr, done

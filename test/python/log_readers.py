@@ -121,7 +121,7 @@ def missing_first_segment() -> None:
     done = try_rollway("log", "verify", directory)
     assert done.returncode == 8 and "offsets 4 to 5 are missing" in done.stderr, done
     done = try_rollway("log", "export", directory)
-    assert done.returncode == 0 and "offsets 4 to 5 are missing" in done.stderr, done
+    assert done.returncode == 7 and "offsets 4 to 5 are missing" in done.stderr, done
     Log(directory).close()
     expect(directory, [*range(6, 20)])
 

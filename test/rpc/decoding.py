@@ -38,7 +38,8 @@ def _():
     same([b'"k"={"n":1}', b'\0\0\0\0\7\0\0\0={"n":2}', b'"k"=', b"=plain", b"=" + framed(9, b"\2"),
           b"=" + framed(1, b"\2left")], done.stdout.splitlines())
     assert b"offset 4 does not decode" in done.stderr and b"2 of 6" in done.stderr, done.stderr
-    lines = b.rollway("consume", "t", "-e", "--decode", "--json").splitlines()
+    same(7, done.returncode)
+    lines = b.try_rollway("consume", "t", "-e", "--decode", "--json").stdout.splitlines()
     rows = [json.loads(line) for line in lines]
     same(["k", 2, {"n": 1}, 1],
          [rows[0][m] for m in ("key", "key_schema", "value", "value_schema")])
@@ -221,7 +222,7 @@ def _():
     admin.write("t", framed(1, b"\2"))
     same('{"n":1}', ann.Read(topic="t", decode=True).records[0].value_json)
     done = b.try_rollway("consume", "t", "-e", "--decode")
-    assert done.returncode == 0 and "in no subject of the topic 't'" in done.stderr, done
+    assert done.returncode == 7 and "in no subject of the topic 't'" in done.stderr, done
     b.rollway("produce", "u", "--schema", "latest", stdin='{"u":1}')
     b.rollway("schema", "show", "secret", status=4)
     b.allow("allow ann write topic u")

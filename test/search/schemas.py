@@ -93,6 +93,7 @@ def _():
         assert "2 records were not decoded" in answer["warnings"][0]
         ran = b.try_rollway("search", "--url", b.url, "-t", "avro", "serial:=700017")
         assert "700017" in ran.stdout and "2 records were not decoded" in ran.stderr, ran
+        same(7, ran.returncode)
 
         rule = 'sum(count_over_time({topic="avro"} |= "700017" [1h])) > 0'
         put(b, group("orders", {"alert": "Found", "expr": rule}))

@@ -6,6 +6,7 @@
 #include "base/units.h"
 #include "cli/cluster/examination.h"
 #include "cli/move/maintenance.h"
+#include "cli/omission.h"
 #include "cli/table.h"
 #include "client/admin/one_topic.h"
 
@@ -58,6 +59,7 @@ static int look_at_cluster(struct rw_cli_client *c, struct rw_arena *arena, cons
 }
 
 #define HIDDEN_TOPICS "topics that this user may not describe are not counted"
+#define HIDDEN_HINT   "it needs the Describe permission on all topics"
 
 /* The metadata leaves such topics out in silence. Also true if the user may not find that out. */
 static bool has_hidden_topic(struct rw_cli_client *c, int32_t broker, struct rw_arena *arena)
@@ -131,7 +133,7 @@ static int begin_maintenance(struct rw_cli *cli, struct rw_cli_client *c, struct
         if (d.leads == d.kept) {
             print_duties(cli, broker, d);
             if (has_hidden_topic(c, broker, arena))
-                rw_cli_note(cli, HIDDEN_TOPICS ", and were not waited for");
+                rw_cli_omit(cli, HIDDEN_HINT, HIDDEN_TOPICS ", and were not waited for");
             return RW_EXIT_OK;
         }
         if (c->cluster->deadline_us - INT64_C(5) * PAUSE_US <= rw_cluster_now(c->cluster))
@@ -217,7 +219,7 @@ static int show_status(struct rw_cli *cli, struct rw_cli_client *c, struct rw_ar
         lacks_topics = is_running(&x, &told->brokers[i]) &&
                        has_hidden_topic(c, told->brokers[i].broker_id, arena);
     if (lacks_topics)
-        rw_cli_note(cli, HIDDEN_TOPICS);
+        rw_cli_omit(cli, HIDDEN_HINT, HIDDEN_TOPICS);
     return RW_EXIT_OK;
 }
 

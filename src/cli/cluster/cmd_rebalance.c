@@ -5,6 +5,7 @@
 #include "base/out_of_memory.h"
 #include "cli/move/maintenance.h"
 #include "cli/move/moves.h"
+#include "cli/omission.h"
 #include "client/admin/voters.h"
 #include "client/admin/configure.h"
 #include "meta/drained.h"
@@ -35,7 +36,8 @@ static int rebalance(struct rw_survey *s)
         p->is_awaited = true;
     int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
     if (s->lacks_topics)
-        rw_cli_note(cli, "topics that this user may not describe are left as they are");
+        rw_cli_omit(cli, "it needs the Describe permission on all topics",
+                    "topics that this user may not describe are left as they are");
     if (exit_code == RW_EXIT_OK)
         rw_assert_allocated(rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena));
     exit_code = exit_code ? exit_code : rw_moves_check(s);

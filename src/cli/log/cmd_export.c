@@ -7,6 +7,7 @@
 #include "cli/log/export_objects.h"
 #include "cli/log/objects.h"
 #include "cli/log/uncommitted.h"
+#include "cli/omission.h"
 #include "cli/progress_bar.h"
 #include "cli/record/record_json.h"
 #include "cli/times.h"
@@ -103,15 +104,16 @@ static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway
     return exit_code ? exit_code : rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : RW_EXIT_OK;
 }
 
-/* Removing the oldest segments by hand counts as a trim, so this is only a warning. */
-static void warn_of_missing_start(struct rw_cli *cli, const struct rollway_log *log)
+/* Removing the oldest segments by hand counts as a trim, so the log opens without them. */
+static void report_missing_start(struct rw_cli *cli, const struct rollway_log *log)
 {
     const int64_t start = rollway_log_start_offset(log);
     if (!log->is_partition && log->saved_start < start &&
         rw_file_is_in(log->env, log->dir, RW_CLOSE_MARK_NAME))
-        rw_cli_note(
-            cli, "%s: offsets %" PRId64 " to %" PRId64 " are missing: its oldest segments are gone",
-            log->dir, log->saved_start, start - 1);
+        rw_cli_omit(cli, NULL,
+                    "%s: offsets %" PRId64 " to %" PRId64
+                    " are missing: its oldest segments are gone",
+                    log->dir, log->saved_start, start - 1);
 }
 
 static int run_export(struct rw_cli *cli)
@@ -132,7 +134,6 @@ static int run_export(struct rw_cli *cli)
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
     if (!log)
         return exit_code;
-    warn_of_missing_start(cli, log);
     rw_log_pin_segments(log->log, rw_os_files_max() - SPARE_DESCRIPTORS);
     struct rw_uncommitted hidden = {.unstable = INT64_MAX};
     struct rw_client_err err = {0};
@@ -140,6 +141,8 @@ static int run_export(struct rw_cli *cli)
     int rc = RW_OK;
     if (rw_cli_has(cli, "time"))
         rc = rollway_log_find_time(log, from_ms, &from);
+    if (!rc && !rw_cli_has(cli, "offset") && from == rollway_log_start_offset(log))
+        report_missing_start(cli, log);
     if (!rc)
         rc = rollway_cursor_new(log, from, &cursor);
     if (rc) {

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "cli/log/common.h"
+#include "cli/omission.h"
 #include "cli/progress_bar.h"
 #include "cli/record/record_json.h"
 
@@ -59,8 +60,8 @@ static int add_json(struct import *m, const char *line, size_t n)
                            m->line, err.text);
     if (r.unknown.p && !m->told) {
         m->told = true;
-        rw_cli_note(m->cli, RW_RECORD_JSON_UNKNOWN, (long long)m->line, (int)r.unknown.n,
-                    r.unknown.p);
+        rw_cli_omit(m->cli, rw_record_json_hint, RW_RECORD_JSON_UNKNOWN, (long long)m->line,
+                    (int)r.unknown.n, r.unknown.p);
     }
     struct rollway_header *headers = &m->headers[m->headers_n];
     for (size_t i = 0; i < r.n_headers; i++) {

@@ -195,6 +195,7 @@ static void summary(struct rw_pipe *p)
         rw_json_int(&j, "filtered", p->filtered);
         rw_json_int(&j, "dead", p->dead);
         rw_json_int(&j, "skipped", p->skipped);
+        rw_json_int(&j, "deleted", p->deleted);
         rw_json_end(&j);
         fprintf(stderr, "%s\n", rw_buf_cstr(&text));
         rw_buf_deinit(&text);
@@ -337,7 +338,8 @@ const struct rw_command rw_cmd_pipe = {
         "truncated and written again. Topics receive each record at least once. Standard output "
         "has a checkpoint only with --checkpoint. With --group, offsets are also committed to a "
         "consumer group, if the brokers support groups. For output to a topic or standard output, "
-        "these offsets are enough to resume.\n\n"
+        "these offsets are enough to resume. If records were deleted before the pipe read them, it "
+        "copies the rest and exits with status 7.\n\n"
         "An expression (--where) compares fields: = != < <= > >= (numbers as numbers, levels by "
         "rank), ~ (contains), =~ (regular expression), and a field name alone (the field exists). "
         "Combine conditions with and, or, not and parentheses. Quote values that are not a single "

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <time.h>
 #include "base/human.h"
+#include "cli/omission.h"
 #include "cli/pipe/pipe.h"
 #include "os/os.h"
 #include "line/head.h"
@@ -24,7 +25,10 @@ int rw_pipe_too_long(struct rw_pipe *p, size_t most)
     if (p->on_error == RW_PIPE_FAIL)
         return bad_line(p, "--on-error skip drops such lines", reason);
     p->skipped++; /* no topic takes it either */
-    rw_cli_note(p->cli, "line %lld is skipped: %s", (long long)p->read, reason);
+    if (p->on_error == RW_PIPE_SKIP)
+        rw_cli_note(p->cli, "line %lld is skipped: %s", (long long)p->read, reason);
+    else
+        rw_cli_omit(p->cli, NULL, "line %lld is skipped: %s", (long long)p->read, reason);
     return RW_EXIT_OK;
 }
 

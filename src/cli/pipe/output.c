@@ -12,6 +12,7 @@
 #include "base/out_of_memory.h"
 #include "base/units.h"
 #include "batch/dead_letter.h"
+#include "cli/omission.h"
 #include "cli/pipe/pipe.h"
 #include "logger/doubtful.h"
 #include "logger/sink/find_rotated.h"
@@ -297,13 +298,17 @@ static int send_record(struct rw_pipe *p, const char *topic, int32_t partition,
 }
 
 /* The headers of a record, with room for `more`. */
-static size_t headers_of(const struct rw_record *r, struct rw_record_header out[HEADERS_MAX],
-                         size_t more)
+static size_t headers_of(struct rw_pipe *p, const struct rw_pipe_item *r,
+                         struct rw_record_header out[HEADERS_MAX], size_t more)
 {
-    struct rw_slice rest = r->headers;
+    struct rw_slice rest = r->record->headers;
     size_t n = 0;
     while (n + more < HEADERS_MAX && rw_record_next_header(&rest, &out[n]) == 1)
         n++;
+    if (rest.n > 0)
+        rw_cli_omit(p->cli, NULL,
+                    "%s, partition %d, offset %lld: only the first %zu headers are copied",
+                    r->topic, r->partition, (long long)r->record->offset, n);
     return n;
 }
 
@@ -329,7 +334,7 @@ static int put_topic(struct rw_pipe *p, const struct rw_pipe_item *r, struct rw_
     /* The order of a partition is kept by keeping what was together together. */
     if (r->partition >= 0 && !p->by_key && !p->key_field)
         partition = r->partition % p->target_partitions;
-    size_t n = headers_of(r->record, headers, 0);
+    size_t n = headers_of(p, r, headers, 0);
     int rc = rw_producer_send(p->producer, p->topic, partition, &out, headers, n, &p->target.err);
     if (rc == RW_E_TOO_BIG && p->on_error == RW_PIPE_DLQ)
         return rw_pipe_put_dead_letter(p, r, "too_large", "the record is too large for the topic");
@@ -342,8 +347,8 @@ static int put_topic(struct rw_pipe *p, const struct rw_pipe_item *r, struct rw_
 int rw_pipe_put_alone(struct rw_pipe *p, const struct rw_pipe_item *r)
 {
     struct rw_record_header headers[HEADERS_MAX];
-    int exit_code = send_record(p, r->topic, r->partition, r->record, headers,
-                                headers_of(r->record, headers, 0));
+    int exit_code =
+        send_record(p, r->topic, r->partition, r->record, headers, headers_of(p, r, headers, 0));
     if (exit_code != RW_EXIT_OK)
         return exit_code;
     p->written++;
@@ -358,7 +363,7 @@ int rw_pipe_put_dead_letter(struct rw_pipe *p, const struct rw_pipe_item *r, con
     char partition[16], offset[24], time[24], timestamp[24];
     struct rw_record letter = *r->record;
     letter.timestamp = rw_wall_ms(rw_os_env()->clock);
-    size_t n = r->partition >= 0 ? headers_of(r->record, headers, DLQ_HEADERS) : 0;
+    size_t n = r->partition >= 0 ? headers_of(p, r, headers, DLQ_HEADERS) : 0;
     snprintf(partition, sizeof(partition), "%d", r->partition);
     snprintf(offset, sizeof(offset), "%lld", (long long)r->record->offset);
     snprintf(time, sizeof(time), "%lld", (long long)letter.timestamp);

@@ -70,6 +70,7 @@ struct rw_pipe {
     struct rw_client_err failure;                   /* the first batch that was not taken */
     struct rw_pipe_refused *refused, *last_refused; /* not taken for what is in them */
     int64_t read, read_bytes, written, filtered, dead, skipped;
+    int64_t deleted; /* offsets of the source that were gone before they were read */
 };
 
 /* source.c: reads until the end or a signal. Exit code. */

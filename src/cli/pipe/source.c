@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "cli/omission.h"
 #include "cli/pipe/pipe.h"
 #include "base/encoding.h"
 #include "base/out_of_memory.h"
@@ -17,6 +18,15 @@
 
 /* ---- a topic ---- */
 
+/* A pipe that stores its progress gets these records in its next run. */
+static void report_held_back(struct rw_pipe *p, int partition, int64_t offset)
+{
+    if (p->exit_at_end && !p->checkpoint.path[0] && !p->group)
+        rw_cli_omit(p->cli, "rollway txn list shows it; with --checkpoint, the next run continues",
+                    "%s, partition %d: an open transaction holds back the records from offset %lld",
+                    p->from, partition, (long long)offset);
+}
+
 /* Where to begin in partitions [from, n). work: room for 3 * n. The end is where open transactions
  * begin: what is behind it can not be read yet. */
 static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work)
@@ -29,28 +39,34 @@ static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work
         partitions[i] = from + i;
     rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_EARLIEST, false, starts,
                          &p->source.err);
-    if (!rc)
-        rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_LATEST, true, ends,
-                             &p->source.err);
+    /* Before `ends`, or records appended in between would look like an open transaction. */
     if (!rc)
         rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_LATEST, false, all_ends,
+                             &p->source.err);
+    if (!rc)
+        rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_LATEST, true, ends,
                              &p->source.err);
     for (int i = 0; i < n && !rc; i++) {
         int64_t at = rw_pipe_progress_get(&p->checkpoint.progress, from + i);
         /* A partition that was made while the pipe ran is read from its start. */
         int64_t begin = at >= 0 ? at : p->from_end && from == 0 ? ends[i] : starts[i];
-        if (begin < starts[i]) {
-            rw_cli_note(p->cli, "%s, partition %d: %lld records were deleted before they were read",
-                        p->from, from + i, (long long)(starts[i] - begin));
-            begin = starts[i];
-        }
-        if (begin > all_ends[i]) {
+        if (at > all_ends[i]) {
             rc = rw_client_fail(&p->source.err, RW_E_RANGE,
                                 "%s, partition %d ends at %lld, before the checkpoint's %lld: was "
                                 "the topic recreated? Remove the checkpoint to start over",
-                                p->from, from + i, (long long)all_ends[i], (long long)begin);
+                                p->from, from + i, (long long)all_ends[i], (long long)at);
             break;
         }
+        if (begin < starts[i]) {
+            rw_cli_omit_deleted(p->cli, p->from, from + i, begin, starts[i]);
+            p->deleted += starts[i] - begin;
+            begin = starts[i];
+        }
+        if (all_ends[i] > ends[i])
+            report_held_back(p, from + i, ends[i]);
+        /* Also a run that reads nothing stores where it began, or the next run could not tell what
+         * it has missed. */
+        p->dirty |= begin != at;
         p->ends[from + i] = p->exit_at_end ? ends[i] : INT64_MAX;
         rc = rw_consumer_assign(p->consumer, t->name, from + i, begin, &p->source.err);
         if (!rc && p->ends[from + i] <= begin)

@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/out_of_memory.h"
+#include "cli/omission.h"
 #include "registry/members.h"
 #include "serde/record.h"
 
@@ -177,7 +178,7 @@ int rw_cli_decode(struct rw_cli_decoder *d, struct rw_format_record *shown,
     if (d->why.n)
         d->decoded.error = rw_buf_cstr(&d->why);
     if (d->decoded.error && d->undecoded++ == 0)
-        rw_cli_note(d->client.cli, "%s, partition %d, offset %" PRId64 " does not decode: %s",
+        rw_cli_omit(d->client.cli, NULL, "%s, partition %d, offset %" PRId64 " does not decode: %s",
                     shown->topic, shown->partition, d->record.offset, d->decoded.error);
     shown->record = &d->record;
     shown->decoded = &d->decoded;

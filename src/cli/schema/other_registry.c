@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include "base/text.h"
 #include "base/url.h"
+#include "cli/omission.h"
 #include "os/dial.h"
 #include "os/os.h"
 #include "os/word.h"
@@ -349,7 +350,8 @@ static int read_all(struct other *o)
     if (o->call.answer.status == 200 && rw_text_begins(o->body, RW_SCHEMA_SET_BEGINNING))
         return rw_schema_set_read(o->into, o->body, &err) ? refuse_answer(o, err.text) : RW_EXIT_OK;
     if (o->call.answer.status == 403)
-        rw_cli_note(o->cli, "only the subjects visible with these credentials are imported");
+        rw_cli_omit(o->cli, "use credentials that may export the whole registry",
+                    "only the subjects visible with these credentials are imported");
     return read_subjects(o);
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "base/human.h"
 #include "base/list.h"
+#include "cli/omission.h"
 #include "cli/progress_bar.h"
 #include "cli/search/print.h"
 #include "cli/search/request.h"
@@ -141,10 +142,10 @@ static void advise(struct command *c, bool has_matches)
 }
 
 /* Once: a search that follows would say it for every transaction. */
-static void warn_if_partial(struct command *c, struct rw_str warning)
+static void report_if_partial(struct command *c, struct rw_str warning)
 {
     if (warning.n > 0 && !c->has_warned)
-        fprintf(stderr, "warning: %.*s\n", warning.n, warning.p);
+        rw_cli_omit(c->cli, NULL, "%.*s", warning.n, warning.p);
     c->has_warned |= warning.n > 0;
 }
 
@@ -162,7 +163,7 @@ static int show_end(struct command *c, struct rw_err *err)
                           rw_str_is(error, "the broker is stopping") ? RW_E_CLOSED : RW_E_BROKER,
                           "%.*s", error.n, error.p);
     fprintf(stderr, "%.*s", explain.n, explain.p);
-    warn_if_partial(c, rw_search_member(p, "warning"));
+    report_if_partial(c, rw_search_member(p, "warning"));
     /* A partition whose records are all older than the range is skipped, and not counted. */
     const bool has_met_records =
         rw_search_number(p, "partitions") > 0 || rw_search_number(p, "skipped_by_time") > 0;
@@ -188,7 +189,7 @@ static int take_position(struct command *c)
     rw_progress_end(&c->progress);
     if (!c->has_position)
         advise(c, c->held.n > 0);
-    warn_if_partial(c, rw_search_member(&c->printer, "warning"));
+    report_if_partial(c, rw_search_member(&c->printer, "warning"));
     c->has_position = true;
     rw_buf_clear(&c->position);
     rw_buf_add(&c->position, position.p, (size_t)position.n);
@@ -293,7 +294,7 @@ static int ask_broker(struct command *c)
                                                    "(rollway.http.listen): specify it with --url",
                            "%s", err.text);
     if (!strstr(r->call.answer.warning, RW_TYPED_WARNING)) /* add_time() has said that */
-        warn_if_partial(c, rw_str(r->call.answer.warning));
+        report_if_partial(c, rw_str(r->call.answer.warning));
     if (r->call.consume == consume_csv && r->call.answer.has_advice)
         advise(c, false);
     return r->call.answer.status == 200 && c->has_ended ? RW_EXIT_OK : report_refusal(c);
