@@ -11,7 +11,7 @@ endif
 client_lib = static_library('rw_client',
   'producer.c', 'producer_answers.c', 'producer_split.c',
   'fetcher.c', 'fetcher_leaders.c', 'fetcher_requests.c', 'fetcher_response.c',
-  'consumer.c', 'offsets.c', 'positions.c', 'lag.c', 'topic_setting.c',
+  'consumer.c', 'offsets.c', 'positions.c', 'lag.c', 'topic_setting.c', 'retention.c',
   'remote_group.c', 'group_offsets.c', 'balance.c', 'membership.c',
   'admin/retry.c', 'admin/tell.c', 'admin/admin.c', 'admin/one_topic.c', 'admin/configure.c', 'admin/abort.c',
   'admin/voters.c', 'admin/moves.c', 'admin/services.c', 'admin/group_admin.c', 'admin/group_list.c',
