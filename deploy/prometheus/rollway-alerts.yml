@@ -243,6 +243,17 @@ groups:
             Its consumers are too slow, stuck or gone. `rollway group describe` shows the partitions and their members; the
             broker's log says why members were removed.
 
+      - alert: RollwayGroupMissesRecords
+        # The gauge returns to 0 when the group commits an offset after the gap.
+        expr: max_over_time(rollway_kafka_consumer_group_deleted_records[10m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value | humanize }} records were deleted before group {{ $labels.rollway_group }} had read them'
+          description: >-
+            `rollway group describe` shows the partitions. Raise the topic's retention above the group's longest pause, or
+            delete the group if it is out of use.
+
       - alert: RollwayCompactionFails
         expr: rollway_storage_compaction_failing_partitions > 0
         for: 15m

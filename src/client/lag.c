@@ -189,7 +189,8 @@ int rw_positions_lag(struct rw_cluster *c, const struct rw_positions *list, stru
         rc = rw_positions_look_up_briefly(c, list, RW_OFFSET_LATEST, false, arena, &ends, err);
     for (int i = 0; rc == RW_OK && i < list->n; i++) {
         const int64_t records = rw_lag(list->v[i].offset, starts[i], ends[i]);
-        lags[i] = (struct rw_offset_lag){starts[i], ends[i], records, records == 0 ? 0 : -1};
+        lags[i] = (struct rw_offset_lag){starts[i], ends[i], records, records == 0 ? 0 : -1,
+                                         rw_lag_deleted(list->v[i].offset, starts[i])};
     }
     if (rc == RW_OK)
         rc = measure_times(c, list, lags, peeks, err);

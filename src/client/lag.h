@@ -28,6 +28,7 @@ struct rw_offset_lag {
     int64_t start, end; /* of the partition */
     int64_t records;    /* offsets left to read; those that retention has deleted do not count */
     int64_t ms;         /* age of the first unread record by its timestamp; 0: there is none */
+    int64_t deleted;    /* offsets that were deleted unread; 0 if that is not known */
 };
 
 /* One for each entry of a sorted list, which may have a partition several times, by offset. */

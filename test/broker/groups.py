@@ -290,8 +290,9 @@ def _(rests):
     is_behind(3, 5)
     store(b, 1)
     is_behind(2, 4)
-    b.delete_records("t", 0, 2)  # what is gone is not lag
-    is_behind(1, 3)
+    b.delete_records("t", 0, 2)  # what is gone unread is still lag, but has no age
+    is_behind(2, 3)
+    same(1, b.metric('rollway_kafka_consumer_group_deleted_records{rollway_group="g"}'))
     p = Producer(b, "id")
     p.init()
     p.write("t", 0, b"v")

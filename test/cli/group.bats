@@ -88,10 +88,11 @@ holds() { [ "$(sort -n "${@:2}")" = "$(seq "$1")" ]; }
     grep FENCED_INSTANCE_ID err
 }
 
-@test "records deleted ahead of the group are no lag, and reading goes on behind them" {
+@test "records deleted ahead of the group are counted, and reading goes on behind them" {
     "$R" group reset "$T" -t "$T" --to start
     "$R" topic trim "$T" -o 4 --yes
-    group_is '.lag == 24'
+    group_is '.lag == 40 and .deleted == 16 and .partitions[0].deleted == 4'
+    "$R" group list 2>&1 | grep "group $T: 16 records of its LAG were deleted"
     run "$R" consume "$T" -g "$T" -o end -e -f '%o is read\n'
     [ "$status" = 7 ]
     [ "$(grep -c 'is read' <<<"$output")" = 24 ]

@@ -94,8 +94,10 @@ def damage_a_batch():
 
 def expire_a_backlog():
     broker = new_broker("log.retention.check.interval.ms=100", "log.retention.ms=1")
-    fault(broker.http, "a backlog older than its retention", "RollwayQueueRecordsExpire")
+    fault(broker.http, "a backlog older than its retention", "RollwayQueueRecordsExpire",
+          "RollwayGroupMissesRecords")
     with broker.client() as c:
+        c.ask("OffsetCommit", 8, group_id="g", topics=[{"name": "load", "partitions": [{}]}])
         c.ask("AlterShareGroupOffsets", 0, group_id="queue",
               topics=[{"topic_name": "load", "partitions": [{}]}])
     same("NONE", broker.produce("load", 0, batch())[0])

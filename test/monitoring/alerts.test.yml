@@ -93,6 +93,19 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="RollwayGroupFallsBehind", alertstate="firing", rollway_group="slow", severity="warning"}', value: 1}
 
+  - name: a group that missed records, which only one scrape saw
+    interval: 1m
+    input_series:
+      - {series: 'rollway_kafka_consumer_group_deleted_records{rollway_group="late"}', values: '0 0 5 0x20'}
+      - {series: 'rollway_kafka_consumer_group_deleted_records{rollway_group="well"}', values: '0x23'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="RollwayGroupMissesRecords", alertstate="firing"}
+        eval_time: 6m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="RollwayGroupMissesRecords", alertstate="firing", rollway_group="late", severity="warning"}', value: 1}
+      - expr: ALERTS{alertname="RollwayGroupMissesRecords", alertstate="firing"}
+        eval_time: 20m
+
   - name: an index that is stuck, one that catches up, and a queue with a single error
     interval: 1m
     input_series:

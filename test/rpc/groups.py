@@ -52,6 +52,8 @@ def _():
         await_empty(b, "g")
         b.rpc.write("t", b"d", b"e")
         b.rpc.TrimTopic(topic="t", before={"last": 1})
+        (offset,) = b.rpc.GetGroup(group="g").offsets
+        same((2, 1, True), (offset.lag, offset.deleted, offset.HasField("lag_ms")))
         same([b"e"], values(records_of(b.rpc.ConsumeGroup(group="g", topic="t"), 1)))
 
 

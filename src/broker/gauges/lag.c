@@ -11,7 +11,6 @@
 #include "broker/metrics/metrics_private.h"
 #include "broker/partition/partitions.h"
 #include "cold/rows.h"
-#include "wire/offsets.h"
 
 enum { READ_BUDGET_US = 1000000 }; /* what is left then is read by later scrapes */
 enum { MARKERS_MAX = 1000 };
@@ -115,10 +114,10 @@ static void measure_commit(struct lag_survey *v, struct rw_position_row *c)
     if (!p || rw_partition_log_error(p) || !is_in_sync(p))
         return;
     const int64_t end = p->part.high_watermark;
-    c->lag = rw_lag(c->offset, p->part.start, end);
+    const int64_t readable = rw_position_measure(c, p->part.start, end);
     if (c->is_of_queue)
         return;
-    if (c->lag == 0) {
+    if (readable == 0) {
         c->lag_seconds = 0;
         return;
     }
@@ -126,7 +125,7 @@ static void measure_commit(struct lag_survey *v, struct rw_position_row *c)
     if (!grown)
         return;
     v->backlogs = grown;
-    grown[v->n] = (struct rw_backlog){p->topic_id, p->index,       end - c->lag, end,
+    grown[v->n] = (struct rw_backlog){p->topic_id, p->index,       end - readable, end,
                                       .commit = c, .partition = p, .log = p->log};
     if (grown[v->n].from < p->part.local_start)
         estimate_cold(p, &grown[v->n]);

@@ -22,8 +22,8 @@ static void offsets_listed(struct rw_list_offsets *l)
     struct remote_lags *all = RW_CONTAINER(l, struct remote_lags, offsets);
     for (size_t i = 0; i < l->n; i++) {
         struct rw_position_row *c = l->rows[i].item;
-        c->lag = rw_lag(c->offset, l->rows[i].start, l->rows[i].end);
-        c->lag_seconds = c->lag == 0 && !c->is_of_queue ? 0 : -1;
+        const int64_t readable = rw_position_measure(c, l->rows[i].start, l->rows[i].end);
+        c->lag_seconds = readable == 0 && !c->is_of_queue ? 0 : -1;
     }
     rw_shard_send(all->shard, all->then);
     rw_arena_deinit(&all->arena);

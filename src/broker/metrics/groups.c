@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/metrics/metrics_private.h"
+#include "wire/offsets.h"
 
 static int add_position(struct rw_position_rows *to, struct rw_position_row row)
 {
@@ -42,6 +43,15 @@ int rw_metrics_commit(struct rw_metrics *sum, struct rw_position_row row)
 
 /* ---- lag ---- */
 
+/* A queue counts its expired records itself. */
+int64_t rw_position_measure(struct rw_position_row *c, int64_t start, int64_t end)
+{
+    const int64_t readable = rw_lag(c->offset, start, end);
+    c->deleted = readable < 0 || c->is_of_queue ? 0 : rw_lag_deleted(c->offset, start);
+    c->lag = readable + c->deleted;
+    return readable;
+}
+
 static int order_positions(const void *a, const void *b)
 {
     const struct rw_position_row *x = a, *y = b;
@@ -72,6 +82,7 @@ static void sum_up_group(const struct rw_group_rows *all, struct rw_group_row *g
         if (g->topics == 0) /* it may be one that never commits */
             c->lag = c->lag_seconds = -1;
         g->lag_sum += c->lag > 0 ? c->lag : 0;
+        g->deleted += c->deleted;
         g->lag_max = c->lag > g->lag_max ? c->lag : g->lag_max;
         g->lag_seconds = c->lag_seconds > g->lag_seconds ? c->lag_seconds : g->lag_seconds;
         g->committed_ms = rw_max(g->committed_ms, c->committed_ms);
@@ -122,6 +133,7 @@ static const struct gauge {
     {&rw_metric_rows[RW_SCRAPED_GROUP_LAG], OF_GROUP(lag_sum)},
     {&rw_metric_rows[RW_SCRAPED_GROUP_LAG_MAX], OF_GROUP(lag_max)},
     {&rw_metric_rows[RW_SCRAPED_GROUP_LAG_SECONDS], OF_GROUP(lag_seconds)},
+    {&rw_metric_rows[RW_SCRAPED_GROUP_DELETED], OF_GROUP(deleted)},
     {&rw_metric_rows[RW_SCRAPED_COMMIT_OFFSET], PARTITION, OF_COMMIT(offset)},
     {&rw_metric_rows[RW_SCRAPED_COMMIT_LAG], PARTITION, OF_COMMIT(lag)},
     {&rw_metric_rows[RW_SCRAPED_COMMIT_LAG_SECONDS], PARTITION, OF_COMMIT(lag_seconds)},

@@ -15,15 +15,16 @@ struct rw_position_row {
     const char *topic;
     bool is_of_queue;         /* the offset only counts records: there is no lag in time */
     int64_t lag, lag_seconds; /* -1: not known */
+    int64_t deleted;          /* the part of `lag` that was deleted unread */
     int64_t committed_ms;     /* 0: not known */
 };
 
 struct rw_group_row {
     const char *id;
     int64_t members, generation, rebalancing;
-    int64_t committed_ms;                          /* the latest of its commits */
-    int64_t topics, lag_sum, lag_max, lag_seconds; /* computed from its commits */
-    size_t first, n;                               /* its commits */
+    int64_t committed_ms;                                   /* the latest of its commits */
+    int64_t topics, lag_sum, lag_max, lag_seconds, deleted; /* computed from its commits */
+    size_t first, n;                                        /* its commits */
 };
 
 struct rw_position_rows {
@@ -36,6 +37,10 @@ struct rw_group_rows {
     size_t n, cap;
     struct rw_position_rows commits;
 };
+
+/* From the partition's log start offset and end, each -1 if it is not known. Returns how many
+ * offsets are still there to be read, or -1. */
+int64_t rw_position_measure(struct rw_position_row *c, int64_t start, int64_t end);
 
 /* Strings are copied. RW_E_NOMEM. A commit belongs to the group that was added last. */
 RW_MUST int rw_metrics_group(struct rw_metrics *sum, struct rw_group_row row);

@@ -474,6 +474,10 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "Age of the oldest unread record.",
         .labels = "rollway_group",
         .more = "See [watching groups](../use/groups.md#watching-groups)."},
+    [RW_SCRAPED_GROUP_DELETED] = {
+        "rollway_kafka_consumer_group_deleted_records", RW_GAUGE, RW_ABOUT_GROUPS,
+        "The part of the group's lag that was deleted before the group read it.",
+        .labels = "rollway_group"},
     [RW_SCRAPED_DROPPED] = {
         "rollway_metrics_dropped", RW_COUNTER, RW_ABOUT_MONITORING,
         "Samples that were left out because the table of errors was full, or there were too "

@@ -316,8 +316,10 @@ static void measure_group(struct rw_rpc_group *g, const struct rw_offsets_row *r
         const int64_t waiting = rw_lag(o->committed, rows[i].start, rows[i].end);
         if (rows[i].end >= 0)
             RW_PB_SET(o, end, rows[i].end);
-        if (waiting >= 0 && o->committed >= 0 && g->kind != RW_RPC_SHARE)
-            RW_PB_SET(o, lag, waiting);
+        if (waiting >= 0 && o->committed >= 0 && g->kind != RW_RPC_SHARE) {
+            o->deleted = rw_lag_deleted(o->committed, rows[i].start);
+            RW_PB_SET(o, lag, waiting + o->deleted);
+        }
         /* Without a commit, only its member knows where it is: the sum counts all records. */
         is_known &= o->committed < 0 ? waiting >= 0 : o->has_lag_case != 0;
         sum += o->committed < 0 ? waiting : o->lag;

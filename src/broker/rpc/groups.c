@@ -109,7 +109,7 @@ struct getting {
 
 static int64_t first_waiting(const Pb__GroupOffset *o)
 {
-    return o->end - o->lag;
+    return o->end - o->lag + o->deleted;
 }
 
 /* Below 0: not known. */
@@ -143,7 +143,7 @@ static void measure_ages(struct rw_rpc_call *call)
     }
     for (; g->next < out->n_offsets && n < AGES_AT_A_TIME; g->next++) {
         Pb__GroupOffset *o = out->offsets[g->next];
-        if (o->has_lag_case && o->lag == 0) {
+        if (o->has_lag_case && o->lag == o->deleted) {
             RW_PB_SET(o, lag_ms, 0);
         } else if (o->has_lag_case && rw_rpc_now_us(call) < g->until_us) {
             g->ages[n].of = o;

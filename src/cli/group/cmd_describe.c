@@ -16,6 +16,7 @@ struct report {
     struct rw_offset_lag *lags; /* one for each of the group's partitions */
     int64_t members, lag, lag_ms;
     int64_t uncommitted; /* the part of `lag` in partitions without a commit */
+    int64_t deleted;     /* the part of `lag` that can no longer be read */
 };
 
 /* A sum that lacks a partition is not known either. Without a commit, only the member knows where
@@ -33,12 +34,16 @@ static void sum_up(struct report *r)
         struct rw_offset_lag *l = &r->lags[i];
         if (unfinished && p->offset >= 0)
             l->records = unfinished->offset;
+        if (unfinished || l->records < 0) /* a queue counts its expired records itself */
+            l->deleted = 0;
+        lacks_time |= l->records > 0 && l->ms < 0;
+        l->records += l->deleted;
+        r->deleted += l->deleted;
         if (l->records >= 0)
             r->lag = (r->lag < 0 ? 0 : r->lag) + l->records;
         if (l->ms > r->lag_ms)
             r->lag_ms = l->ms;
         lacks_records |= l->records < 0;
-        lacks_time |= l->records > 0 && l->ms < 0;
         has_commit |= p->offset >= 0;
         if (p->offset < 0) {
             r->uncommitted += l->records > 0 ? l->records : 0;
@@ -77,6 +82,7 @@ static void json_summary(struct rw_json *j, const struct report *r)
     rw_json_known(j, "member_count", r->members);
     rw_json_known(j, "lag", r->lag);
     rw_json_known(j, "lag_ms", r->lag_ms);
+    rw_json_int(j, "deleted", r->deleted);
 }
 
 static void json_details(struct rw_json *j, const struct report *r)
@@ -103,6 +109,7 @@ static void json_details(struct rw_json *j, const struct report *r)
         rw_json_known(j, "end", r->lags[i].end);
         rw_json_known(j, "lag", r->lags[i].records);
         rw_json_known(j, "lag_ms", r->lags[i].ms);
+        rw_json_int(j, "deleted", r->lags[i].deleted);
         rw_json_str(j, "member_id", p->member < 0 ? RW_STR_NULL : g->members[p->member].id);
         rw_json_end(j);
     }
@@ -147,6 +154,14 @@ static void summary_row(struct rw_cli *cli, struct rw_table *t, const struct rep
     rw_table_cell_known(t, r->members);
     rw_table_cell_known(t, r->lag);
     time_cell(cli, t, r->lag_ms);
+}
+
+static void note_deleted(struct rw_cli *cli, const struct report *r)
+{
+    if (r->deleted > 0)
+        rw_cli_note(cli,
+                    "group %s: %" PRId64 " records of its LAG were deleted before it read them",
+                    r->group.name, r->deleted);
 }
 
 static void print_members(struct rw_cli *cli, const struct rw_described_group *g)
@@ -233,6 +248,7 @@ static void print_list(struct rw_cli *cli, const struct rw_group_list *l)
         sum_up(&r);
         if (!rw_cli_json(cli)) {
             summary_row(cli, &table, &r);
+            note_deleted(cli, &r);
             continue;
         }
         rw_json_object(&json, NULL);
@@ -292,6 +308,7 @@ static int describe_group(struct rw_cli *cli, struct rw_cli_client *client, stru
         print_members(cli, &r.group);
     }
     print_partitions(cli, &r);
+    note_deleted(cli, &r);
     if (r.lag >= 0 && r.uncommitted > 0 && !rw_cli_plain(cli))
         rw_cli_note(cli,
                     "the group's LAG includes all %" PRId64
@@ -339,10 +356,12 @@ const struct rw_command rw_cmd_group_describe = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "show a group's members, offsets and lag",
-    .text = "LAG is the number of offsets from the committed offset, or from the log start offset "
-            "if that is higher, to the end of the partition. It includes the offsets of "
-            "transaction markers and of records removed by compaction. TIME-LAG is the age of the "
-            "first unread record according to its timestamp, or 0 if there is none. Both are shown "
+    .text = "LAG is the number of offsets from the committed offset to the end of the partition. "
+            "It includes the offsets of transaction markers, of records removed by compaction, and "
+            "of records that were deleted unread, which --json counts as deleted. TIME-LAG is the "
+            "age of the "
+            "first remaining unread record according to its timestamp, or 0 if there is none. Both "
+            "are shown "
             "as - for a partition without a committed offset. The group's total counts such a "
             "partition from its start, unless the group has no committed offsets at all.\n\n"
             "--plain prints the partitions only, with TIME-LAG in milliseconds.",
