@@ -250,7 +250,7 @@ def _():
     same(["v0", "v1", "v2"], b.run("consume", "dead", "-o", "start", "-e").split())
 
 
-@scenario("the letter of an old record is new; its replay is old again, unless it must not expire")
+@scenario("the letter of an old record is new; its replay is old again, unless it would expire")
 def _():
     def times(topic):
         lines = b.run("consume", topic, "-o", "start", "-e", "--json").splitlines()
@@ -270,12 +270,11 @@ def _():
     b.run("dlq", "replay", "t.dlq", "--progress", b.dir + "/p")
     same([old] * 3, times("t"))
     b.configure("t", retention_ms=100000000)
-    for options in ([], ["--new-time"], ["--remove"]):
-        b.run("dlq", "replay", "t.dlq", "--again", "--progress", b.dir + "/p", *options)
-    same([False] * 5 + [True] * 4, [stamp >= now for stamp in times("t")])
+    b.run("dlq", "replay", "t.dlq", "--again", "--progress", b.dir + "/p", warns="current time")
+    same([False] * 3 + [True] * 2, [stamp >= now for stamp in times("t")])
 
 
-@scenario("a replay says when the topic's retention cannot be read, and --remove takes no risk")
+@scenario("a replay says when the topic's retention cannot be read, and takes no risk")
 def _():
     def deny_settings(request):
         return request.replace(b"retention.ms", b"unknown.name")
@@ -284,14 +283,13 @@ def _():
     with Relay(b.port, deny_settings) as relay:
         b.restart(signal.SIGTERM, f"advertised.listeners=PLAINTEXT://127.0.0.1:{relay.port}")
         b.create("t.dlq")
-        old = int(time.time() - 60) * 1000
+        old = int(time.time() - 100) * 1000
         b.produce("t.dlq", 0, batch(timestamps=[old]))
         replay = ("dlq", "replay", "t.dlq", "--again", "--brokers", f"127.0.0.1:{relay.port}")
         replay += ("--progress", b.dir + "/p")
-        b.run(*replay, warns="cannot read retention.ms of t")
-        b.run(*replay, "--remove", warns="all records get the current time")
+        b.run(*replay, warns="retention.ms cannot be read")
         records = b.run("consume", "t", "-o", "start", "-e", "-f", "json").splitlines()
-        same([False, True], [json.loads(record)["timestamp"] > old for record in records])
+        same([True], [json.loads(record)["timestamp"] > old for record in records])
 
 
 @scenario("a delay that cannot be read is reported by the producer, the log and the metrics")

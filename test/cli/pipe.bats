@@ -42,7 +42,7 @@ END
 
 @test "a topic into a topic: partitions, keys, headers and times stay" {
     "$R" topic create from -p 3
-    "$R" topic create to -p 3
+    "$R" topic create to -p 3 -c retention.ms=-1
     for i in 1 2 3 4 5 6 7 8 9; do
         printf '{"key":"k%s","value":"v%s","timestamp":1700000000%03d,"headers":[{"key":"h","value":"%s"}]}\n' $i $i $i $i
     done | "$R" produce from -f json
@@ -55,6 +55,24 @@ END
     run "$R" pipe from --to-topic to -e
     [ "$status" -eq 0 ]
     [ "$("$R" consume to -o start -e | wc -l)" = 9 ]
+}
+
+@test "a copy gets the current time only where retention would take it away" {
+    local now day=86400000
+    now=$(date +%s000)
+    "$R" topic create archived -c retention.ms=-1
+    "$R" topic create week week-copy brought-back -c retention.ms=7d
+    "$R" topic create table -c cleanup.policy=compact
+    for age in 30 5 1; do echo "{\"key\":\"$age\",\"value\":\"\",\"timestamp\":$((now - age * day))}"; done >in
+    "$R" produce archived -f json in
+    "$R" produce week -f json in
+    copies() { # FROM TO: the ages in days, by timestamp and by header
+        "$R" pipe "$1" --to-topic "$2" -e -q
+        "$R" consume "$2" -e -f '%d %h{%v}\n' | awk -v now="$now" '{ for (i = 1; i <= NF; i++) printf "%d ", (now - $i) / 86400000; printf "| " }'
+    }
+    [ "$(copies archived brought-back)" = "0 30 | 0 5 | 1 | " ]
+    [ "$(copies week week-copy)" = "0 30 | 5 | 1 | " ]
+    [ "$(copies archived table)" = "30 | 5 | 1 | " ]
 }
 
 @test "records that were deleted before they were read make that run partial, also after a run that read nothing" {

@@ -15,9 +15,9 @@
 #include "base/out_of_memory.h"
 #include "cli/dlq/frameworks.h"
 #include "cli/dlq/sources.h"
+#include "cli/renewal.h"
 #include "client/admin/one_topic.h"
 #include "client/producer.h"
-#include "client/topic_setting.h"
 #include "log/format/path.h"
 #include "os/os.h"
 #include "os/task.h"
@@ -35,13 +35,11 @@ struct sent {
     bool acknowledged;
 };
 
-#define RETENTION_UNKNOWN INT64_MIN
-
 struct counter {
     char topic[250];
     int32_t partition;
     int64_t n;
-    int64_t retention_ms; /* of the topic; -1: none; RETENTION_UNKNOWN */
+    struct rw_renewal renewal; /* only in the first counter of each topic */
 };
 
 struct replay {
@@ -60,7 +58,7 @@ struct replay {
     int n_counters;
     bool dry, again;
     int64_t from, until, most;
-    int64_t done, skipped, without, failed, expiring, empty;
+    int64_t done, skipped, without, failed, empty;
     struct rw_client_err why; /* the first failure */
     int code;
 };
@@ -181,25 +179,13 @@ static void delivered(void *arg, const struct rw_delivery *d)
     }
 }
 
-/* After --remove the replay is the only copy, so it must not expire unread. */
-static bool gives_new_time(const struct replay *r)
+/* NULL: the topic has no counter yet. */
+static struct rw_renewal *renewal_of(struct replay *r, const char *topic)
 {
-    return rw_cli_has(r->cli, "new-time") || rw_cli_has(r->cli, "remove");
-}
-
-/* Asks once for each topic. */
-static int64_t retention_of(const struct replay *r, const char *topic)
-{
-    int64_t ms;
     for (int i = 0; i < r->n_counters; i++)
         if (strcmp(r->counters[i].topic, topic) == 0)
-            return r->counters[i].retention_ms;
-    if (rw_topic_setting(r->target.cluster, topic, "retention.ms", &ms))
-        return ms;
-    rw_cli_note(r->cli, "cannot read retention.ms of %s (DescribeConfigs): %s", topic,
-                gives_new_time(r) ? "all records get the current time as their timestamp"
-                                  : "retention may delete old records unread; see --new-time");
-    return RETENTION_UNKNOWN;
+            return &r->counters[i].renewal;
+    return NULL;
 }
 
 static struct counter *counter_of(struct replay *r, const char *topic, int32_t partition)
@@ -208,17 +194,11 @@ static struct counter *counter_of(struct replay *r, const char *topic, int32_t p
         if (r->counters[i].partition == partition && strcmp(r->counters[i].topic, topic) == 0)
             return &r->counters[i];
     r->counters = rw_realloc_array(r->counters, (size_t)r->n_counters + 1, sizeof(*r->counters));
-    r->counters[r->n_counters] =
-        (struct counter){.partition = partition, .retention_ms = retention_of(r, topic)};
+    r->counters[r->n_counters] = (struct counter){.partition = partition};
+    if (!renewal_of(r, topic))
+        rw_renewal_init(&r->counters[r->n_counters].renewal, r->target.cluster, topic);
     snprintf(r->counters[r->n_counters].topic, sizeof(r->counters->topic), "%s", topic);
     return &r->counters[r->n_counters++];
-}
-
-/* Retention goes by timestamps: a replay must have at least half of it left to be consumed in. */
-static bool expires_soon(const struct counter *target, int64_t timestamp, int64_t now_ms)
-{
-    return target->retention_ms >= 0 && timestamp >= 0 &&
-           now_ms - timestamp > target->retention_ms / 2;
 }
 
 /* All of the round is acknowledged or has failed, and what was acknowledged is noted for good. */
@@ -251,19 +231,11 @@ static int end_round(struct replay *r)
 static int send_letter(struct replay *r, const struct rw_dead_letter *l, const char *topic,
                        int32_t partition)
 {
-    char count[24], own_time[24];
-    const int64_t now_ms = rw_wall_ms(rw_os_env()->clock);
+    char count[24];
     struct rw_record record = {.timestamp = l->timestamp, .key = l->key, .value = l->value};
     size_t n = target_headers(r, l, count);
     struct counter *counter = counter_of(r, topic, partition);
-    const bool is_expiring = expires_soon(counter, l->timestamp, now_ms);
-    r->expiring += is_expiring;
-    if ((is_expiring || counter->retention_ms == RETENTION_UNKNOWN) && gives_new_time(r)) {
-        const int len = snprintf(own_time, sizeof(own_time), "%" PRId64, l->timestamp);
-        r->headers[n++] = (struct rw_record_header){RW_STR_LIT(RW_DLQ_TIMESTAMP),
-                                                    rw_slice(own_time, (size_t)len)};
-        record.timestamp = now_ms;
-    }
+    (void)rw_renewal_apply(renewal_of(r, topic), r->cli, topic, &record, r->headers, &n);
     struct sent *s = &r->round[r->n_round];
     *s = (struct sent){.to_partition = partition,
                        .number = counter->n,
@@ -439,12 +411,6 @@ static void summarize(struct replay *r)
     if (r->empty)
         rw_cli_note(r->cli, "%" PRId64 " were skipped: they contain no copy of the original record",
                     r->empty);
-    if (r->expiring)
-        rw_cli_note(r->cli, "%" PRId64 " %s", r->expiring,
-                    gives_new_time(r)
-                        ? "got the current time as their timestamp, because retention would "
-                          "otherwise delete them soon"
-                        : "are so old that retention may delete them unread; see --new-time");
     if (rw_cli_json(r->cli)) {
         struct rw_json j = rw_json_begin_object(rw_cli_out(r->cli), 0);
         rw_json_int(&j, r->dry ? "would_replay" : "replayed", r->done);
@@ -555,8 +521,6 @@ static const struct rw_option options[] = {
     {"num", 'n', RW_OPT_INT, "N", "replay at most N dead letters", NULL},
     {"dry-run", 0, RW_OPT_FLAG, NULL, "print each record's destination without sending it", NULL},
     {"again", 0, RW_OPT_FLAG, NULL, "include dead letters that were already replayed", NULL},
-    {"new-time", 0, RW_OPT_FLAG, NULL,
-     "set the timestamp to now on records that retention would soon delete", NULL},
     {"remove", 0, RW_OPT_FLAG, NULL,
      "afterwards, delete the dead letters before the first one that was not replayed", NULL},
     {"progress", 0, RW_OPT_STRING, "FILE", "the file that stores replay progress", "file"},
@@ -581,7 +545,7 @@ const struct rw_command rw_cmd_dlq_replay = {
     .text = "Records keep their key, value, timestamp and headers. The rollway.dlq.* headers are "
             "removed, except for rollway.dlq.replayed, which counts how often the record has been "
             "replayed. A record goes to its source partition if that exists. With --to, its key "
-            "selects the partition. With --new-time or --remove, a record older than half of its "
+            "selects the partition. A record older than half of its "
             "topic's retention.ms gets the current time, and the original timestamp is stored in "
             "the header rollway.dlq.timestamp.\n\n"
             "Dead letters from Spring, Kafka Connect and Kafka Streams are replayed using those "

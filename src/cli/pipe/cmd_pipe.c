@@ -196,6 +196,7 @@ static void summary(struct rw_pipe *p)
         rw_json_int(&j, "dead", p->dead);
         rw_json_int(&j, "skipped", p->skipped);
         rw_json_int(&j, "deleted", p->deleted);
+        rw_json_int(&j, "renewed", p->renewed);
         rw_json_end(&j);
         fprintf(stderr, "%s\n", rw_buf_cstr(&text));
         rw_buf_deinit(&text);
@@ -331,7 +332,8 @@ const struct rw_command rw_cmd_pipe = {
         "runs until it is stopped. With --exit, it stops at the current end of the input.\n\n"
         "Order is preserved within each partition. Records from one source partition go to one "
         "destination partition with their key, headers and timestamp, unless --by-key or --key is "
-        "given. When standard input is parsed into a topic, each record gets the timestamp found "
+        "given. A record that the target's retention would soon delete gets the current time. When "
+        "standard input is parsed into a topic, each record gets the timestamp found "
         "in its line, and long lines that a container runtime has split are joined.\n\n"
         "Progress is saved in a checkpoint after the output is durable. Files receive each record "
         "exactly once, even after a kill or power failure: output written after the checkpoint is "

@@ -334,7 +334,9 @@ static int put_topic(struct rw_pipe *p, const struct rw_pipe_item *r, struct rw_
     /* The order of a partition is kept by keeping what was together together. */
     if (r->partition >= 0 && !p->by_key && !p->key_field)
         partition = r->partition % p->target_partitions;
-    size_t n = headers_of(p, r, headers, 0);
+    size_t n = headers_of(p, r, headers, 1);
+    if (r->partition >= 0)
+        p->renewed += rw_renewal_apply(&p->renewal, p->cli, p->topic, &out, headers, &n);
     int rc = rw_producer_send(p->producer, p->topic, partition, &out, headers, n, &p->target.err);
     if (rc == RW_E_TOO_BIG && p->on_error == RW_PIPE_DLQ)
         return rw_pipe_put_dead_letter(p, r, "too_large", "the record is too large for the topic");

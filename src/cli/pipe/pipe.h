@@ -5,6 +5,7 @@
 #include "cli/connect.h"
 #include "cli/pipe/checkpoint.h"
 #include "cli/progress_bar.h"
+#include "cli/renewal.h"
 #include "client/consumer.h"
 #include "client/producer.h"
 #include "logger/sink/sink.h"
@@ -64,12 +65,13 @@ struct rw_pipe {
     int64_t *ends;           /* with exit_at_end: per partition */
     int n_open;
     int32_t target_partitions;
-    bool dirty; /* something was read since the last commit */
+    struct rw_renewal renewal; /* from a topic to a topic; import.c chooses its own times */
+    bool dirty;                /* something was read since the last commit */
     int64_t dirty_us;
     struct rw_progress progress;
     struct rw_client_err failure;                   /* the first batch that was not taken */
     struct rw_pipe_refused *refused, *last_refused; /* not taken for what is in them */
-    int64_t read, read_bytes, written, filtered, dead, skipped;
+    int64_t read, read_bytes, written, filtered, dead, skipped, renewed;
     int64_t deleted; /* offsets of the source that were gone before they were read */
 };
 

@@ -221,6 +221,10 @@ int rw_pipe_read_topic(struct rw_pipe *p)
     int rc = rw_cluster_get_topic(p->source.cluster, p->from, false, &t, &p->source.err);
     if (!rc)
         rc = check_topic(p, t);
+    if (!rc && p->topic) {
+        rw_renewal_init(&p->renewal, p->target.cluster, p->topic);
+        rw_renewal_set_source(&p->renewal, p->source.cluster, p->from);
+    }
     if (!rc && p->group) {
         exit_code = rw_cli_client_init(&p->groups, p->cli, 0);
         if (exit_code == RW_EXIT_OK)
