@@ -49,24 +49,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         rw_ingest_lines,     rw_ingest_loki_json,     rw_ingest_loki_protobuf,
         rw_ingest_otlp_json, rw_ingest_otlp_protobuf, decode_bulk,
         decode_syslog};
-    static struct rw_ingest_cuts cuts, refused;
+    static struct rw_ingest_cuts refused;
     static struct rw_masks *masks;
     const bool is_masked = size % 5 < 2;
     const int rc = masks ? RW_OK : rw_masks_new(rw_str("a,host"), rw_str("\\d{3}"), &masks, NULL);
     RW_ASSERT(rc == RW_OK);
-    cuts.n = refused.n = 0;
-    const struct rw_ingest_options options = {.rules = {.now_ms = 1700000000000,
-                                                        .timestamp_before_max_ms = INT64_MAX,
-                                                        .timestamp_after_max_ms = 3600000,
-                                                        .batch_bytes_max = size % 3 ? 500 : 1500,
-                                                        .from_client = true},
-                                              .bytes_max = 1 << 20,
-                                              .cuts = size % 2 ? &cuts : NULL,
-                                              .masks = is_masked ? masks : NULL,
-                                              .refused_pieces = is_masked ? &refused : NULL,
-                                              .label_fields = RW_STR_LIT("a,b.c"),
-                                              .ignored_fields =
-                                                  rw_str(size % 2 ? "a.b,c*,ts" : NULL)};
+    refused.n = 0;
+    const struct rw_ingest_options options = {
+        .rules = {.now_ms = 1700000000000,
+                  .timestamp_before_max_ms = INT64_MAX,
+                  .timestamp_after_max_ms = 3600000,
+                  .batch_bytes_max = size % 3 ? 500 : 1500,
+                  .from_client = true},
+        .bytes_max = 1 << 20,
+        .masks = is_masked ? masks : NULL,
+        .refused_pieces = is_masked || size % 2 ? &refused : NULL,
+        .label_fields = RW_STR_LIT("a,b.c"),
+        .ignored_fields = rw_str(size % 2 ? "a.b,c*,ts" : NULL)};
     char *body = (char *)fuzz_copy(data, size);
     for (size_t i = 0; i < RW_COUNT(decoders); i++) {
         struct rw_ingest in;

@@ -34,12 +34,11 @@ struct rw_ingest_options {
     uint64_t sender;    /* of its connection: equal numbers go to the same partition */
     struct rw_str tenant;
     struct rw_str ignored_fields; /* "a,b.c,d*" */
-    struct rw_ingest_cuts *cuts;  /* with ignored_fields: the request's own; NULL: none are kept */
-    uint64_t cuts_scope;          /* tells the topics apart in them */
-    bool wraps_lines;             /* see line/wrapped_header.h */
-    struct rw_masks *masks;       /* the topic's; may be NULL */
-    struct rw_ingest_cuts
-        *refused_pieces;        /* with masks: as `cuts`, for lines whose rest is refused */
+    /* With masks or ignored_fields: the request's copy of the lines whose rest is rejected. */
+    struct rw_ingest_cuts *refused_pieces;
+    uint64_t cuts_scope;        /* tells the topics apart in it */
+    bool wraps_lines;           /* see line/wrapped_header.h */
+    struct rw_masks *masks;     /* the topic's; may be NULL */
     struct rw_str label_fields; /* "a,b": their fields that become labels */
     struct rw_str extra_labels; /* "a=1,b=2": for every entry */
     enum rw_line_parser parser; /* of lines, and its pattern */
@@ -81,13 +80,13 @@ struct rw_ingest {
     struct rw_buf name, value; /* the decoders' scratch */
     struct rw_line_record fields, spread_fields;
     struct rw_masker *masker;   /* with options.masks, unless there was no memory */
-    const char *why_unchecked;  /* masks refuse the next line that is added */
+    const char *why_unchecked;  /* the next line that is added is rejected */
     size_t answer_end;          /* bulk.c: of the items before this document's */
     const char *missing_member; /* otlp.c */
     /* join.c */
     struct rw_ingest_held *held;
     size_t n_held;
-    struct rw_buf joined, cleaned;
+    struct rw_buf joined;
     bool joins_nothing, is_unfinished;
     /* lines.c */
     struct rw_line_entries entries;

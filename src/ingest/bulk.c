@@ -6,7 +6,6 @@
 #include "ingest/formats.h"
 #include "ingest/join.h"
 #include "line/text.h"
-#include "mask/masker.h"
 
 enum { INDEX_NAME_MAX = 255 }; /* as in Elasticsearch */
 enum { ANSWER_SHARE = 4 };     /* the answer may take this part of what the records may */
@@ -103,7 +102,7 @@ static void put_item(struct rw_buf *items, const struct action *action, const ch
     put_outcome(items, why_rejected);
 }
 
-/* Masks will refuse the lines that are still held, whose last pieces were called created. */
+/* The lines that are still held will be rejected, but their last pieces were called created. */
 static void take_back_held(const struct rw_ingest *in, struct rw_buf *items)
 {
     for (size_t at = SIZE_MAX; (at = rw_ingest_last_held_answer(in, at)) != SIZE_MAX;) {
@@ -113,7 +112,7 @@ static void take_back_held(const struct rw_ingest *in, struct rw_buf *items)
         if (!created)
             return;
         const size_t from = (size_t)(created - items->p), to = from + strlen(CREATED);
-        put_outcome(&rest, RW_MASK_PIECE);
+        put_outcome(&rest, rw_ingest_why_no_pieces(in));
         rw_buf_add(&rest, items->p + to, items->n - to);
         items->n = from;
         rw_buf_add(items, rest.p, rest.n);
@@ -141,7 +140,7 @@ void rw_ingest_bulk(struct rw_ingest *in, struct rw_str body, struct rw_str defa
                        "the answer would take more than %zu bytes; send smaller batches",
                        in->options.bytes_max / ANSWER_SHARE);
     }
-    if (in->masker)
+    if (rw_ingest_why_no_pieces(in))
         take_back_held(in, &items);
     rw_ingest_end_joining(in);
     /* Fluent Bit looks for exactly this spelling. */

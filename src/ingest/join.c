@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "ingest/cuts.h"
 #include "ingest/formats.h"
+#include "ingest/ignore.h"
 #include "line/parse.h"
 #include "line/pieces.h"
 #include "mask/masker.h"
@@ -41,7 +42,6 @@ void rw_ingest_free_held(struct rw_ingest *in)
         free_buffers(&in->held[--in->n_held]);
     rw_free(in->held);
     rw_buf_deinit(&in->joined);
-    rw_buf_deinit(&in->cleaned);
 }
 
 uint64_t rw_ingest_stream(const struct rw_ingest *in, const struct rw_line_wrapping *w)
@@ -186,49 +186,29 @@ static bool hold_or_join(struct rw_ingest *in, int64_t time_ns, struct rw_str *l
     return false;
 }
 
-/* Takes ignore_fields out of a line that lacks its end or its beginning. */
-static void clean_at_cuts(struct rw_ingest *in, struct rw_str *line, struct rw_line_wrapping *w)
+const char *rw_ingest_why_no_pieces(const struct rw_ingest *in)
 {
-    struct rw_ingest_cuts *cuts = in->options.cuts;
-    struct rw_ingest_cut cut = {0};
-    struct rw_buf text = {0};
-    const uint64_t stream = rw_ingest_stream(in, w) + in->options.cuts_scope;
-    const bool goes_on = rw_ingest_cuts_take(cuts, stream, &cut);
-    const bool is_piece = in->is_unfinished || rw_line_is_piece(&in->fields, w);
-    const int32_t nameless = goes_on || is_piece ? 0 : rw_ingest_nameless_bytes(w->text);
-    if (nameless < 0)
-        return;
-    rw_buf_add_str(&text, nameless ? "[cut]" : "");
-    rw_ingest_clean_piece(in->options.ignored_fields, &cut,
-                          (struct rw_str){w->text.p + nameless, w->text.n - nameless}, &text);
-    if (is_piece)
-        rw_ingest_cuts_put(cuts, stream, &cut);
-    in->batches.failed |= text.failed;
-    if (!rw_str_eq(rw_ingest_text(&text), w->text)) {
-        rw_buf_clear(&in->cleaned);
-        rw_line_put_rewritten(*line, w, rw_ingest_text(&text), &in->cleaned);
-        in->batches.failed |= in->cleaned.failed;
-        *w = read_line(in, *line = rw_ingest_text(&in->cleaned));
-    }
-    rw_buf_deinit(&text);
+    return in->masker ? RW_MASK_PIECE : in->options.ignored_fields.n > 0 ? RW_INGEST_PIECE : NULL;
 }
 
-/* A secret may lie across a cut, so masks refuse all pieces of a line that was not joined. */
+/* A secret may lie across a cut, so all pieces of a line that was not joined are rejected. */
 static void refuse_at_cuts(struct rw_ingest *in, const struct rw_line_wrapping *w)
 {
-    struct rw_ingest_cut cut = {0};
     const uint64_t stream = rw_ingest_stream(in, w) + in->options.cuts_scope;
-    const bool goes_on = rw_ingest_cuts_take(in->options.refused_pieces, stream, &cut);
+    const bool goes_on = rw_ingest_cuts_take(in->options.refused_pieces, stream);
     const bool is_piece = in->is_unfinished || rw_line_is_piece(&in->fields, w);
     if (is_piece)
-        rw_ingest_cuts_put(in->options.refused_pieces, stream, &cut);
+        rw_ingest_cuts_put(in->options.refused_pieces, stream);
     if (is_piece || goes_on)
-        in->why_unchecked = RW_MASK_PIECE;
+        in->why_unchecked = rw_ingest_why_no_pieces(in);
+    else if (in->options.ignored_fields.n > 0 && rw_ingest_is_json_tail(w->text))
+        in->why_unchecked = RW_INGEST_PIECE;
 }
 
 bool rw_ingest_follows_cuts(const struct rw_ingest *in)
 {
-    return in->options.cuts || (in->options.refused_pieces && in->options.refused_pieces->n > 0);
+    const struct rw_ingest_cuts *refused = in->options.refused_pieces;
+    return refused && (refused->n > 0 || in->options.ignored_fields.n > 0);
 }
 
 static bool join(struct rw_ingest *in, int64_t time_ns, struct rw_str *line,
@@ -240,8 +220,6 @@ static bool join(struct rw_ingest *in, int64_t time_ns, struct rw_str *line,
         return false;
     if (in->options.refused_pieces)
         refuse_at_cuts(in, w);
-    if (in->options.cuts)
-        clean_at_cuts(in, line, w);
     return false;
 }
 

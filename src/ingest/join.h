@@ -16,6 +16,8 @@ void rw_ingest_end_quiet_joining(struct rw_ingest *in);
 /* in->answer_end as it was at the last piece of a line that is held: the largest below a limit.
  * SIZE_MAX: there is none. */
 size_t rw_ingest_last_held_answer(const struct rw_ingest *in, size_t below);
+/* Why pieces that are not joined are rejected. NULL: they are stored. */
+const char *rw_ingest_why_no_pieces(const struct rw_ingest *in);
 /* Any line may be the rest of one from an earlier request, and has to be parsed. */
 bool rw_ingest_follows_cuts(const struct rw_ingest *in);
 void rw_ingest_free_held(struct rw_ingest *in);

@@ -60,13 +60,13 @@ static void put_between(struct rw_buf *out, const char *from, const char *to)
 }
 
 static void put_around(struct rw_str whole, const struct rw_line_wrapping *w, struct rw_str earlier,
-                       const char *rest, struct rw_buf *out)
+                       struct rw_buf *out)
 {
     put_between(out, whole.p, w->text.p);
     if (w->prefix.stream.p && w->text.p[-1] != ' ') /* an empty last piece */
         rw_buf_add_u8(out, ' ');
     put_between(out, earlier.p, earlier.p + earlier.n);
-    put_between(out, rest, whole.p + whole.n);
+    put_between(out, w->text.p, whole.p + whole.n);
 }
 
 /* The value as it is written, with its quotes. Null: the line is no strict JSON. */
@@ -80,17 +80,16 @@ static struct rw_str find_value(struct rw_str line, struct rw_str member)
     return RW_STR_NULL;
 }
 
-/* The program's text goes on at `rest`. */
-static void put_line(struct rw_str line, const struct rw_line_wrapping *w, struct rw_str earlier,
-                     const char *rest, struct rw_buf *out)
+void rw_line_put_joined(struct rw_str line, const struct rw_line_wrapping *w, struct rw_str earlier,
+                        struct rw_buf *out)
 {
     if (!w->member.p) {
-        put_around(line, w, earlier, rest, out);
+        put_around(line, w, earlier, out);
         return;
     }
     const struct rw_str value = find_value(line, w->member);
     struct rw_buf message = {0};
-    put_around(w->message, w, earlier, rest, &message);
+    put_around(w->message, w, earlier, &message);
     if (value.p) {
         put_between(out, line.p, value.p);
         rw_json_quote(out, rw_buf_cstr(&message), message.n);
@@ -100,16 +99,4 @@ static void put_line(struct rw_str line, const struct rw_line_wrapping *w, struc
     }
     out->failed |= message.failed;
     rw_buf_deinit(&message);
-}
-
-void rw_line_put_rewritten(struct rw_str line, const struct rw_line_wrapping *w, struct rw_str text,
-                           struct rw_buf *out)
-{
-    put_line(line, w, text, w->text.p + w->text.n, out);
-}
-
-void rw_line_put_joined(struct rw_str line, const struct rw_line_wrapping *w, struct rw_str earlier,
-                        struct rw_buf *out)
-{
-    put_line(line, w, earlier, w->text.p, out);
 }

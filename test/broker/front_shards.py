@@ -39,10 +39,9 @@ def _():
     b.create("t")
     same(FRONTS, sum("front" in name for name, _ in sleeps(b.process.pid)))
     for piece in ["P a=1 pass", "P word=SECRET", "F SECRET z=2"] * FRONTS:
-        b.send("t", "2026-06-25T12:54:28Z stdout " + piece, ignore_fields="password")
-    stored = "".join(b.lines("t"))
-    same((0, FRONTS), (stored.count("SECRET"), stored.count("z=2")), stored)
-    same(3 * FRONTS, b.sample("rollway_ingest_records_total"))
+        line = "2026-06-25T12:54:28Z stdout " + piece
+        same(422, b.call("/api/v1/ingest", line, topic="t", ignore_fields="password")[0], piece)
+    same([], b.lines("t"))
 
 
 @scenario("a connection with a login writes, searches, lists schemas and scrapes")

@@ -105,16 +105,11 @@ def _():
     same([0, 1], found("cut", '"café au lait"'))
 
 
-@scenario("pieces that can not be joined are stored, and still without the ignored fields")
+@scenario("pieces that can not be joined are stored")
 def _():
     as_loki("apart", [cri("a", "one ", True), cri("a", "two", True)], {"pod": "p"})
     (record,) = b.records("apart")
     same((cri("a", "one two", True), "p"), (record["line"], record["labels"]["pod"]))
-    tail = 'xx","u":{"pin":"SECRET","n":1},"password":{"a":"SECRET"},"b":2}'
-    for wrap in WRAPPERS:
-        as_lines("apart", [wrap("a", tail)], ignore_fields="password,u.pin")
-    same(cri("a", '[cut],"u":{"n":1},"b":2}'), b.lines("apart")[1])
-    assert "SECRET" not in str(b.lines("apart"))
     b.create("small", max_message_bytes=40000)
     as_lines("small", pieces(cri, "a", "x" * 5 * CUT))
     same([2 * CUT, 2 * CUT, CUT], [one.count("x") for one in b.lines("small")])
@@ -126,46 +121,33 @@ SECRETS = (
     '{"a":"x y","password":"## \\"#","u": {"pin": 999, "n": 1},"z":"end"}',
     '{"a":"x y","password":{"k":["#}",{"l":"#"}],"m":"#"},"z":"end","u":{"pin":"##"}}',
     '{"a":"x y","msg":"{\\"password\\":\\"# #\\"}","z":"end"}',
-    'a="x y" password="## \\" #" u.pin=#,# z=end',
 )
 
 
-def keeps_secrets(topic):
-    same([], [one for one in b.lines(topic) if "#" in one or "99" in one], topic)
-
-
-@scenario("ignore_fields holds wherever a line is cut between requests")
+@scenario("ignore_fields rejects every piece of a line that is not joined")
 def _():
-    def send(door, topic, wrap, parts, is_piece):
-        lines = [wrap(str(pod), part, is_piece) for pod, part in enumerate(parts)]
-        door(topic, lines, ignore_fields="password,u.pin")
+    def push(topic, *lines):
+        return b.call("/api/v1/ingest", "\n".join(lines), topic=topic, ignore_fields="password")
 
-    objects = ["U(password=## #, #) end", "U { password: '# }#', a: 1 } end"]
-    objects += ['{:password => "# #"} end', "U(password=Text(b'#) #')) end"]
-    for door, wrap in ((as_lines, filebeat), (as_bulk, fluent_bit), (as_loki, journal)):
-        for n, line in enumerate([*SECRETS, *objects]):
-            topic, cuts = "cut%d%s" % (n, door.__name__), range(1, len(line) - 1)
-            send(door, topic, wrap, [line[:i] for i in cuts], True)
-            send(door, topic, wrap, [line[i] for i in cuts], True)
-            send(door, topic, wrap, [line[i:][1:] for i in cuts], False)
-            keeps_secrets(topic)
-            stored = "".join(b.lines(topic))
-            assert "[cut]" not in stored and stored.count("end") >= len(cuts) - 6, topic
-    head = "x" * (2 * CUT - 12) + " password=##"
-    as_otlp("cutlong", pieces(docker, "a", head + "##")[:2], ignore_fields="password")
-    as_otlp("cutlong", [docker("a", "## a=1"), docker("a", "next")], ignore_fields="password")
-    logs = [json.loads(one)["log"].strip() for one in b.lines("cutlong")]
-    same(["x" * (2 * CUT - 12), "a=1", "next"], logs)
+    for wrap in (cri, journal, fluent_bit, filebeat):
+        topic = "cut" + wrap.__name__
+        refused(422, "1 stored, 1 rejected", push(topic, wrap("a", "a=1"), wrap("a", "pass", True)))
+        refused(422, "ignore_fields cannot be applied", push(topic, wrap("a", "word=#", True)))
+        refused(422, "1 stored, 1 rejected", push(topic, wrap("a", "## z=2"), wrap("a", "next")))
+        same([wrap("a", "a=1"), wrap("a", "next")], b.lines(topic))
+    body = '{"create":{}}\n%s\n' % fluent_bit("a", "password=#", True)
+    (item,) = b.json("/_bulk", body, topic="cutbulk", ignore_fields="password")["items"]
+    assert "ignore_fields" in item["create"]["error"]["reason"], item
     b.create("parts", max_message_bytes=40000)
-    as_lines("parts", pieces(cri, "a", head + "## " + "x" * CUT), ignore_fields="password")
-    keeps_secrets("parts")
+    refused(422, "0 stored", push("parts", *pieces(cri, "a", "password=" + "#" * 3 * CUT)))
 
 
-@scenario("the end of JSON whose beginning went elsewhere loses what has no name")
+@scenario("the end of JSON whose beginning went elsewhere is rejected")
 def _():
-    ends = [line[i:] for line in SECRETS[:3] for i in range(1, len(line))]
-    as_lines("ends", [cri("a", one) for one in ends], ignore_fields="password,u.pin")
-    keeps_secrets("ends")
+    ends = "\n".join(cri("a", line[i:]) for line in SECRETS for i in range(1, len(line)))
+    answer = b.call("/api/v1/ingest", ends, topic="ends", ignore_fields="password,u.pin")
+    refused(422, "join the pieces", answer)
+    same([], [one for one in b.lines("ends") if "#" in one or "99" in one])
     whole = ['got {"a":1,"b":{}}', 'User{roles: {"a":1,"b":2}}', "  }", '  "a": {}', "at {x}", "}"]
     whole += ['up{job="a"}', 'x={"a":1,"b":2}', '{:a=>"x", :b=>{"c"=>1}}', "expected }", '"q" ${x}']
     as_lines("whole", [cri("a", one) for one in whole], ignore_fields="password")

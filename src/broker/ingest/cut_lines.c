@@ -6,7 +6,7 @@
 struct rw_cut_lines {
     struct rw_sync *sync;
     struct rw_mutex *mutex;
-    struct rw_ingest_cuts of[RW_CUT_KINDS];
+    struct rw_ingest_cuts cuts;
 };
 
 struct rw_cut_lines *rw_cut_lines_new(struct rw_sync *sync)
@@ -27,18 +27,17 @@ void rw_cut_lines_free(struct rw_cut_lines *l)
     rw_free(l);
 }
 
-struct rw_ingest_cuts *rw_cut_lines_copy(struct rw_cut_lines *l, enum rw_cut_kind kind)
+struct rw_ingest_cuts *rw_cut_lines_copy(struct rw_cut_lines *l)
 {
     l->sync->lock(l->sync, l->mutex);
-    struct rw_ingest_cuts *copy = rw_ingest_cuts_copy(&l->of[kind]);
+    struct rw_ingest_cuts *copy = rw_ingest_cuts_copy(&l->cuts);
     l->sync->unlock(l->sync, l->mutex);
     return copy;
 }
 
-void rw_cut_lines_merge(struct rw_cut_lines *l, enum rw_cut_kind kind,
-                        const struct rw_ingest_cuts *copy)
+void rw_cut_lines_merge(struct rw_cut_lines *l, const struct rw_ingest_cuts *copy)
 {
     l->sync->lock(l->sync, l->mutex);
-    rw_ingest_cuts_merge(&l->of[kind], copy);
+    rw_ingest_cuts_merge(&l->cuts, copy);
     l->sync->unlock(l->sync, l->mutex);
 }

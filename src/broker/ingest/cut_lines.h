@@ -7,17 +7,10 @@
 #include "broker/shard.h"
 #include "ingest/cuts.h"
 
-enum rw_cut_kind {
-    RW_CUT_IGNORING, /* where ignore_fields has stopped reading */
-    RW_CUT_REFUSED,  /* masks have refused a piece, and will refuse the rest of its line */
-    RW_CUT_KINDS
-};
-
 /* NULL: no memory. */
 struct rw_cut_lines *rw_cut_lines_new(struct rw_sync *sync);
 void rw_cut_lines_free(struct rw_cut_lines *l); /* l may be NULL */
 
 /* For rw_free(). NULL: no memory. */
-struct rw_ingest_cuts *rw_cut_lines_copy(struct rw_cut_lines *l, enum rw_cut_kind kind);
-void rw_cut_lines_merge(struct rw_cut_lines *l, enum rw_cut_kind kind,
-                        const struct rw_ingest_cuts *copy);
+struct rw_ingest_cuts *rw_cut_lines_copy(struct rw_cut_lines *l);
+void rw_cut_lines_merge(struct rw_cut_lines *l, const struct rw_ingest_cuts *copy);

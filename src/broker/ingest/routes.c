@@ -12,7 +12,6 @@
 #include "broker/http/subrequest.h"
 #include "broker/http/unpacked.h"
 #include "broker/http/warnings.h"
-#include "broker/ingest/cut_lines.h"
 #include "broker/ingest/ingest.h"
 #include "broker/ingest/options.h"
 #include "broker/ingest/write.h"
@@ -151,9 +150,6 @@ static void answer_push(struct rw_ingest_write *w)
     struct push *p = RW_CONTAINER(w, struct push, write);
     const struct rw_ingest *in = &w->in;
     rw_http_hold_unpacked(p->call, &p->unpacked, 0);
-    if (!in->err.code && w->options.cuts) /* a request that has failed comes again */
-        rw_cut_lines_merge(w->shard->broker->cut_lines, RW_CUT_IGNORING, w->options.cuts);
-    rw_free(w->options.cuts);
     if (!in->err.code && in->untimed)
         report_untimed(p->call, in);
     if (!in->err.code && in->accepted)
@@ -196,14 +192,6 @@ static bool may_push(struct rw_http_call *call, struct rw_str topic)
     return wait_ms == 0;
 }
 
-/* False: no memory. */
-static bool copy_cuts(struct rw_http_call *call, struct rw_str topic, struct rw_ingest_options *o)
-{
-    o->cuts = rw_cut_lines_copy(call->shard->broker->cut_lines, RW_CUT_IGNORING);
-    o->cuts_scope = rw_hash_str(topic);
-    return o->cuts != NULL;
-}
-
 static void start_push(struct rw_http_call *call, struct format format)
 {
     const struct rw_broker_config *config = rw_config_broker(call->shard->broker->config);
@@ -232,8 +220,7 @@ static void start_push(struct rw_http_call *call, struct format format)
     options.bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max;
     const struct rw_http_subrequest *sub = rw_http_subrequest_of(call);
     struct push *p = call->state = rw_alloc(sizeof(*p));
-    if (!p || (options.ignored_fields.n > 0 && !copy_cuts(call, topic, &options))) {
-        rw_free(p);
+    if (!p) {
         rw_http_fail(call, 503, "out of memory");
         return;
     }

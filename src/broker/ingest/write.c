@@ -186,8 +186,8 @@ static void find_stand_ins(struct rw_ingest_write *w, const struct rw_meta_topic
 static bool find_masks(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
 {
     int rc = rw_topic_masks(w->shard, topic, &w->options.masks);
-    if (rc == RW_OK && w->options.masks) {
-        w->options.refused_pieces = rw_cut_lines_copy(w->shard->broker->cut_lines, RW_CUT_REFUSED);
+    if (rc == RW_OK && (w->options.masks || w->options.ignored_fields.n > 0)) {
+        w->options.refused_pieces = rw_cut_lines_copy(w->shard->broker->cut_lines);
         w->options.cuts_scope = rw_hash_str(w->topic);
         rc = w->options.refused_pieces ? RW_OK : RW_E_NOMEM;
     }
@@ -366,7 +366,7 @@ static void report(struct rw_shard *s, struct rw_msg *m)
 {
     struct rw_ingest_write *w = RW_CONTAINER(m, struct rw_ingest_write, msg);
     if (w->options.refused_pieces && !w->in.err.code) /* a request that has failed comes again */
-        rw_cut_lines_merge(s->broker->cut_lines, RW_CUT_REFUSED, w->options.refused_pieces);
+        rw_cut_lines_merge(s->broker->cut_lines, w->options.refused_pieces);
     if (w->in.err.code) {
         rw_metric_add(s->metrics, RW_METRIC_INGEST_FAILURES, 1);
     } else {
