@@ -373,6 +373,16 @@ def _():
     c.has_stored(wanted + write(), in_order=False)
 
 
+@scenario("the rotated copies of an excluded file are excluded too")
+def _():
+    wanted = write(path="logs/auth.1/app.log") + write(path="logs/oauth.log.1")
+    for name in ("auth.log", "auth.log.1", "auth.log-20261123", "auth.2.log", "auth.3", "auth.4"):
+        write(path="logs/" + name)
+    subprocess.run(["gzip", here("logs/auth.4"), here("logs/auth.log")], check=True)
+    c = collector(here("logs"), "--exclude", "auth.log", "--exclude", here("logs/auth"), start=False)
+    c.has_stored(wanted, in_order=False)
+
+
 @scenario("a file that was begun is finished in an excluded directory")
 def _():
     wanted, c = write(), collector(here("logs"), "--exclude", "old", start=False)

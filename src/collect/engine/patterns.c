@@ -8,6 +8,7 @@
 #include "base/crc32c.h"
 #include "collect/engine/collect.h"
 #include "collect/labels.h"
+#include "collect/names.h"
 #include "line/text.h"
 #include "log/format/path.h"
 #include "os/os.h"
@@ -77,8 +78,20 @@ static bool matches_exclusion(const struct rw_buf *patterns, const char *path)
     return false;
 }
 
+/* A rotated file has the lines of its log, so excluding auth.log excludes auth.log.1 too. */
 bool rw_collect_is_excluded(const struct rw_collector *c, const char *path)
 {
+    char names[RW_COLLECT_ORIGINS + 1][RW_COLLECT_NAME];
+    struct rw_path origin;
+    const struct rw_str name = rw_collect_name_of(path), plain = rw_collect_unpacked_name(name);
+    int n = rw_collect_origins(name, names);
+    if (plain.n < name.n)
+        snprintf(names[n++], RW_COLLECT_NAME, "%.*s", plain.n, plain.p);
+    for (int i = 0; i < n; i++)
+        if ((size_t)snprintf(origin.s, sizeof(origin.s), "%.*s%s", (int)(name.p - path), path,
+                             names[i]) < sizeof(origin.s) &&
+            matches_exclusion(&c->o.patterns, origin.s))
+            return true;
     return matches_exclusion(&c->o.patterns, path);
 }
 
@@ -139,7 +152,7 @@ static bool enter(struct walk *w, const char *name, const char *rest, bool follo
     const bool is_state = is_folder && st.st_dev == w->state.st_dev && st.st_ino == w->state.st_ino;
     if (is_folder && w->depth >= DEPTH_MAX) {
         rw_collect_tell(w->c, "%s is not read: it is nested too deeply", w->folder.s);
-    } else if (is_folder && !is_state && !rw_collect_is_excluded(w->c, w->folder.s)) {
+    } else if (is_folder && !is_state && !matches_exclusion(&w->c->o.patterns, w->folder.s)) {
         w->depth++;
         walk_on(w, rest);
         w->depth--;
