@@ -1,9 +1,15 @@
 # shellcheck shell=bash disable=SC2154
-# For kafka-tool, which sets the variables: kafka-topics, kafka-configs and kafka-consumer-groups.
+# For kafka-tool, which sets the variables: kafka-topics, kafka-configs, kafka-consumer-groups and kafka-broker-api-versions.
 
 # With --if-exists, a missing topic is no failure.
 if_exists() {
     "$@" || [ "$?$may_be_missing" = "${NOT_FOUND}yes" ]
+}
+
+# --topic is a filter, so a missing topic is no failure.
+list_topics() {
+    rollway topic list --plain "${options[@]}" ${topic[0]:+--internal} |
+        TOPIC=${topic[0]:-} awk -F '\t' 'ENVIRON["TOPIC"] == "" || $1 "" == ENVIRON["TOPIC"] { print $1 }'
 }
 
 topics_tool() {
@@ -14,7 +20,7 @@ topics_tool() {
     esac
     await_cluster
     case $verb in
-    list) rollway topic list --plain "${options[@]}" "${topic[@]}" | cut -f 1 ;;
+    list) list_topics ;;
     create)
         await_replicas "${topic[0]}" "$replicas"
         exec rollway topic create "${options[@]}" "${topic[@]}"
@@ -103,4 +109,9 @@ groups_tool() {
         [ -z "$names" ] || mapfile -t groups <<<"$names"
     fi
     for name in "${groups[@]}"; do describe_group "$name"; done
+}
+
+# Probes count the lines with "id:", or look for their own broker's.
+list_brokers() {
+    rollway cluster info --plain | awk -F '\t' '{ printf "%s:%s (id: %s rack: %s) -> (\n)\n", $2, $3, $1, $4 == "-" ? "null" : $4 }'
 }

@@ -32,7 +32,8 @@ console_producer() {
     await_cluster '' max.block.ms
     await_replicas "${topic[0]}"
     await has_topic "${topic[0]}"
-    exec rollway produce "${options[@]}" "${topic[@]}"
+    # Java ends a line at LF, CR LF or CR.
+    exec rollway produce "${options[@]}" "${topic[@]}" < <(LC_ALL=C exec stdbuf -oL sed 's/\r$//; s/\r/\n/g')
 }
 
 console_consumer() {

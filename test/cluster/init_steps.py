@@ -11,7 +11,8 @@ from kit.checks import PATIENCE
 from kit.cluster import Cluster
 from kit.process import TOP, environment, here, options, output_of, spawn, text_of
 
-TOOLS = ("topics", "configs", "consumer-groups", "console-producer", "console-consumer")
+TOOLS = ("topics", "configs", "consumer-groups", "console-producer", "console-consumer",
+         "broker-api-versions")
 
 
 class Steps:
@@ -86,6 +87,14 @@ def _() -> None:
     same("g\n", run("kafka-consumer-groups $B --list"))
     same("g t 0 1 3 2 - - -".split(),
          run("kafka-consumer-groups $B --describe --all-groups").splitlines()[2].split())
+
+    run("kafka-topics $B --create --topic windows --partitions 1")
+    run("kafka-console-producer $B --topic windows", stdin="a\r\n\r\nb\rc\nd\r")
+    same("1 0 1 1 1 ", c.rollway("consume", "windows", "-e", "-f", "%V "))
+    same("a\n\nb\nc\nd\n", run("kafka-console-consumer $B --topic windows --from-beginning"
+                              " --max-messages -1 --timeout-ms 1"))
+    same("t\n", run("kafka-topics $B --list --topic t; kafka-topics $B --list --topic missing"))
+    same(f"{c[1].address} (id: 1 rack: null) -> (\n)\n", run("kafka-broker-api-versions $B"))
 
     run("kafka-topics $B --alter --topic t --partitions 3")
     run("kafka-topics $B --alter --topic t --partitions 2", status=1)
