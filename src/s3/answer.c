@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/trim.h"
 #include "base/units.h"
+#include "s3/place.h"
 #include "s3/xml.h"
 
 /* The inside of the document's one element, if that has this name; else null. */
@@ -179,6 +180,8 @@ static const char *advice_for(enum rw_bucket_verb verb, int status, const char *
 {
     if (strcmp(name, "AccessDenied") == 0)
         return strlen(message) <= sizeof("Access Denied.") ? rights[verb] : "";
+    if (verb == RW_BUCKET_LIST && status == 400 && strstr(message, "delimiter"))
+        return RW_S3_DIRECTORY_BUCKET;
     if (status / 100 == 3)
         return "it redirects; " WRONG_REGION;
     if (name[0])

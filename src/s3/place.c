@@ -139,6 +139,12 @@ int rw_s3_place_find(const struct rw_s3_address *a, struct rw_s3_place *ret_plac
     return RW_OK;
 }
 
+bool rw_s3_is_directory_bucket(const struct rw_s3_place *place)
+{
+    const struct rw_str name = rw_str(place->bucket);
+    return ends_with(name, "--x-s3") || ends_with(name, "--xa-s3");
+}
+
 int rw_s3_origin_of(const char *url, struct rw_s3_origin *ret_origin)
 {
     struct rw_s3_origin o = {0};

@@ -35,3 +35,9 @@ struct rw_s3_origin {
     int port;           /* 0: the usual one */
 };
 RW_MUST int rw_s3_origin_of(const char *url, struct rw_s3_origin *ret_origin);
+
+#define RW_S3_DIRECTORY_BUCKET                                                                     \
+    "an S3 Express directory bucket cannot list the prefixes that Rollway uses; use a general "    \
+    "purpose bucket"
+/* By the endings that Amazon reserves for the names of such buckets and of their access points. */
+bool rw_s3_is_directory_bucket(const struct rw_s3_place *place);

@@ -49,6 +49,17 @@ def _():
     same({}, bucket.objects)
 
 
+@scenario("an S3 Express bucket is recognized by its name, or by its answer to a listing")
+def _():
+    bucket = Bucket()
+    says(check(bucket, "bucket=logs--use1-az4--x-s3", status=1), "S3 Express", "general purpose")
+    same([], bucket.requests)
+    text = "<Message>This bucket does not support a prefix that does not end in a delimiter.</Message>"
+    with bucket.spoiled({"LIST": refusal(400, "InvalidRequest", text)}.get):
+        says(check(bucket, status=1), "cannot list objects", "S3 Express", "general purpose")
+    same({}, bucket.objects)
+
+
 @scenario("what may pass is tried again")
 def _():
     bucket = Bucket()

@@ -148,6 +148,11 @@ static int run_steps(struct rw_cli *cli, struct check *c)
     int64_t took_us[RW_COUNT(steps)] = {0};
     size_t n = 0;
     int rc = RW_OK;
+    /* Its first step could fail for a reason that can be fixed, and hide the one that cannot. */
+    if (rw_s3_is_directory_bucket(place)) {
+        print_steps(cli, c, took_us, 0);
+        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "%s: " RW_S3_DIRECTORY_BUCKET, place->bucket);
+    }
     for (; n < RW_COUNT(steps); n++) {
         const int64_t began_us = rw_mono_us(clock);
         if ((rc = steps[n].run(c)))
