@@ -54,7 +54,7 @@ def _():
     bucket = Bucket()
     says(check(bucket, "bucket=logs--use1-az4--x-s3", status=1), "S3 Express", "general purpose")
     same([], bucket.requests)
-    text = "<Message>This bucket does not support a prefix that does not end in a delimiter.</Message>"
+    text = "<Message>A prefix must end in a delimiter.</Message>"
     with bucket.spoiled({"LIST": refusal(400, "InvalidRequest", text)}.get):
         says(check(bucket, status=1), "cannot list objects", "S3 Express", "general purpose")
     same({}, bucket.objects)

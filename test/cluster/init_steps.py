@@ -92,7 +92,7 @@ def _() -> None:
     run("kafka-console-producer $B --topic windows", stdin="a\r\n\r\nb\rc\nd\r")
     same("1 0 1 1 1 ", c.rollway("consume", "windows", "-e", "-f", "%V "))
     same("a\n\nb\nc\nd\n", run("kafka-console-consumer $B --topic windows --from-beginning"
-                              " --max-messages -1 --timeout-ms 1"))
+                               " --max-messages -1 --timeout-ms 1"))
     same("t\n", run("kafka-topics $B --list --topic t; kafka-topics $B --list --topic missing"))
     same(f"{c[1].address} (id: 1 rack: null) -> (\n)\n", run("kafka-broker-api-versions $B"))
 

@@ -379,7 +379,7 @@ def _():
     for name in ("auth.log", "auth.log.1", "auth.log-20261123", "auth.2.log", "auth.3", "auth.4"):
         write(path="logs/" + name)
     subprocess.run(["gzip", here("logs/auth.4"), here("logs/auth.log")], check=True)
-    c = collector(here("logs"), "--exclude", "auth.log", "--exclude", here("logs/auth"), start=False)
+    c = collector(here("logs"), "--exclude", "auth.log", "--exclude", here("logs/auth"))
     c.has_stored(wanted, in_order=False)
 
 
