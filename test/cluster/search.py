@@ -150,8 +150,8 @@ def _():
     until(lambda: words in (one := follower.stream.readline().decode()) and '"position"' in one,
           "no position tells the follower")
     for option in ("--count", "--csv", "--json"):
-        assert words in c[1].rollway("search", option, "level:error", status=7), option
-    assert "holds back" in c.rollway("pipe", "logs", "-e", status=7)
+        assert words in c[1].try_rollway("search", option, "level:error").stderr, option
+    assert "holds back" in c[1].try_rollway("pipe", "logs", "-e").stderr
     for route, query in (("query_range", "%s"), ("query", "count_over_time(%s[1h])")):
         told = c[1].json("/loki/api/v1/" + route, query=query % '{topic="logs"}')
         assert words in told["warnings"][0], told

@@ -18,15 +18,6 @@
 
 /* ---- a topic ---- */
 
-/* A pipe that stores its progress gets these records in its next run. */
-static void report_held_back(struct rw_pipe *p, int partition, int64_t offset)
-{
-    if (p->exit_at_end && !p->checkpoint.path[0] && !p->group)
-        rw_cli_omit(p->cli, "rollway txn list shows it; with --checkpoint, the next run continues",
-                    "%s, partition %d: an open transaction holds back the records from offset %lld",
-                    p->from, partition, (long long)offset);
-}
-
 /* Where to begin in partitions [from, n). work: room for 3 * n. The end is where open transactions
  * begin: what is behind it can not be read yet. */
 static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work)
@@ -62,8 +53,11 @@ static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work
             p->deleted += starts[i] - begin;
             begin = starts[i];
         }
-        if (all_ends[i] > ends[i])
-            report_held_back(p, from + i, ends[i]);
+        if (p->exit_at_end && all_ends[i] > ends[i])
+            rw_cli_note(
+                p->cli,
+                "%s, partition %d: an open transaction holds back the records from offset %lld",
+                p->from, from + i, (long long)ends[i]);
         /* Also a run that reads nothing stores where it began, or the next run could not tell what
          * it has missed. */
         p->dirty |= begin != at;

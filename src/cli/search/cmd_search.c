@@ -141,12 +141,18 @@ static void advise(struct command *c, bool has_matches)
         rw_cli_note(c->cli, "if you meant another system's query syntax: %s", advice);
 }
 
-/* Once: a search that follows would say it for every transaction. */
+/* Once: a search that follows would say it for every transaction. What an open transaction holds
+ * back is no omission: for a reader of committed records, the partition ends there for now. */
 static void report_if_partial(struct command *c, struct rw_str warning)
 {
-    if (warning.n > 0 && !c->has_warned)
+    static const char undecoded[] = "not decoded";
+    if (warning.n <= 0 || c->has_warned)
+        return;
+    c->has_warned = true;
+    if (memmem(warning.p, (size_t)warning.n, undecoded, strlen(undecoded)))
         rw_cli_omit(c->cli, NULL, "%.*s", warning.n, warning.p);
-    c->has_warned |= warning.n > 0;
+    else
+        fprintf(stderr, "warning: %.*s\n", warning.n, warning.p);
 }
 
 static int show_end(struct command *c, struct rw_err *err)
