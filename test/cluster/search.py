@@ -151,6 +151,7 @@ def _():
           "no position tells the follower")
     for option in ("--count", "--csv", "--json"):
         assert words in c[1].try_rollway("search", option, "level:error").stderr, option
+    assert "holds back" in c[1].try_rollway("pipe", "logs", "-e").stderr
     for route, query in (("query_range", "%s"), ("query", "count_over_time(%s[1h])")):
         told = c[1].json("/loki/api/v1/" + route, query=query % '{topic="logs"}')
         assert words in told["warnings"][0], told

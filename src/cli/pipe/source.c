@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "cli/omission.h"
 #include "cli/pipe/pipe.h"
 #include "base/encoding.h"
 #include "base/out_of_memory.h"
@@ -29,28 +30,37 @@ static int assign(struct rw_pipe *p, struct rw_topic *t, int from, int64_t *work
         partitions[i] = from + i;
     rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_EARLIEST, false, starts,
                          &p->source.err);
-    if (!rc)
-        rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_LATEST, true, ends,
-                             &p->source.err);
+    /* Before `ends`, or records appended in between would look like an open transaction. */
     if (!rc)
         rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_LATEST, false, all_ends,
+                             &p->source.err);
+    if (!rc)
+        rc = rw_list_offsets(p->source.cluster, t, partitions, n, RW_OFFSET_LATEST, true, ends,
                              &p->source.err);
     for (int i = 0; i < n && !rc; i++) {
         int64_t at = rw_pipe_progress_get(&p->checkpoint.progress, from + i);
         /* A partition that was made while the pipe ran is read from its start. */
         int64_t begin = at >= 0 ? at : p->from_end && from == 0 ? ends[i] : starts[i];
-        if (begin < starts[i]) {
-            rw_cli_note(p->cli, "%s, partition %d: %lld records were deleted before they were read",
-                        p->from, from + i, (long long)(starts[i] - begin));
-            begin = starts[i];
-        }
-        if (begin > all_ends[i]) {
+        if (at > all_ends[i]) {
             rc = rw_client_fail(&p->source.err, RW_E_RANGE,
                                 "%s, partition %d ends at %lld, before the checkpoint's %lld: was "
                                 "the topic recreated? Remove the checkpoint to start over",
-                                p->from, from + i, (long long)all_ends[i], (long long)begin);
+                                p->from, from + i, (long long)all_ends[i], (long long)at);
             break;
         }
+        if (begin < starts[i]) {
+            rw_cli_omit_deleted(p->cli, p->from, from + i, begin, starts[i]);
+            p->deleted += starts[i] - begin;
+            begin = starts[i];
+        }
+        if (p->exit_at_end && all_ends[i] > ends[i])
+            rw_cli_note(
+                p->cli,
+                "%s, partition %d: an open transaction holds back the records from offset %lld",
+                p->from, from + i, (long long)ends[i]);
+        /* Also a run that reads nothing stores where it began, or the next run could not tell what
+         * it has missed. */
+        p->dirty |= begin != at;
         p->ends[from + i] = p->exit_at_end ? ends[i] : INT64_MAX;
         rc = rw_consumer_assign(p->consumer, t->name, from + i, begin, &p->source.err);
         if (!rc && p->ends[from + i] <= begin)
@@ -205,6 +215,10 @@ int rw_pipe_read_topic(struct rw_pipe *p)
     int rc = rw_cluster_get_topic(p->source.cluster, p->from, false, &t, &p->source.err);
     if (!rc)
         rc = check_topic(p, t);
+    if (!rc && p->topic) {
+        rw_renewal_init(&p->renewal, p->target.cluster, p->topic);
+        rw_renewal_set_source(&p->renewal, p->source.cluster, p->from);
+    }
     if (!rc && p->group) {
         exit_code = rw_cli_client_init(&p->groups, p->cli, 0);
         if (exit_code == RW_EXIT_OK)
