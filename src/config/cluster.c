@@ -172,6 +172,21 @@ static int choose_peer_listener(struct rw_config *c, struct rw_err *ret_err)
     return RW_OK;
 }
 
+/* Else it would register as localhost, where brokers on other machines find only themselves. */
+static int check_reachable(const struct rw_config *c, struct rw_err *ret_err)
+{
+    const struct rw_broker_config *b = &c->broker;
+    if (c->profile != RW_PROFILE_SERVER || rw_config_is_set(c, "listeners") || b->is_advertised[0])
+        return RW_OK;
+    for (size_t i = 0; i < b->n_voters; i++)
+        if (!rw_host_is_loopback(b->voters[i].host))
+            return rw_err_set(ret_err, RW_E_INVAL,
+                              "this broker would listen only on localhost, but its controller is "
+                              "on %s: set listeners, for example to PLAINTEXT://:9092",
+                              b->voters[i].host);
+    return RW_OK;
+}
+
 /* It outlasts a stall of three seconds: docs/internals/design/failover.md */
 static void choose_session(struct rw_config *c)
 {
@@ -206,6 +221,8 @@ int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
     rc = rw_config_mistaken(c, check_peer_protocol(c, ret_err), ret_err);
     if (rc == RW_OK && b->is_clustered && b->is_broker)
         rc = rw_config_mistaken(c, choose_peer_listener(c, ret_err), ret_err);
+    if (rc == RW_OK && !b->is_controller)
+        rc = rw_config_mistaken(c, check_reachable(c, ret_err), ret_err);
     for (size_t i = 0; i < b->n_listeners; i++)
         b->advertised[i].kind = b->listeners[i].kind;
     return rc;

@@ -248,6 +248,9 @@ static const struct rw_config_slot *slot_of(const struct rw_config *c,
 
 const char *rw_config_fallback(const struct rw_config *c, const struct rw_config_key *key)
 {
+    if (c->profile == RW_PROFILE_SERVER && strcmp(key->name, "listeners") == 0 &&
+        rw_config_advertises_beyond_loopback(rw_str(rw_config_text(c, "advertised.listeners"))))
+        return "PLAINTEXT://:9092";
     return c->profile == RW_PROFILE_DEV && key->dev ? key->dev : key->fallback;
 }
 

@@ -66,6 +66,8 @@ int64_t rw_config_usable(const struct rw_config_key *key, int64_t number);
 void rw_config_store(const struct rw_config_key *key, const char *text, void *field);
 /* Parses listeners and advertised.listeners into c->broker. */
 RW_MUST int rw_config_listeners(struct rw_config *c, struct rw_err *ret_err);
+/* An entry of this value of advertised.listeners is meant for other machines. */
+bool rw_config_advertises_beyond_loopback(struct rw_str list);
 bool rw_config_has_secured_listener(const struct rw_broker_config *b);
 /* "host:port", "[::1]:port", ":port". */
 bool rw_config_parse_address(const char *host, const char *end, struct rw_endpoint *ret);

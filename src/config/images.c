@@ -215,10 +215,11 @@ int rw_config_derive_listeners(struct rw_config *c, struct rw_err *ret_err)
         return RW_OK;
     while (rest.n > 0) {
         struct rw_str address = rw_text_cut(&rest, ',');
+        const char *host = rw_config_advertises_beyond_loopback(address) ? "" : "localhost";
         const struct rw_str name = rw_text_cut(&address, ':');
         const char *port = address.n > 0 ? memrchr(address.p, ':', (size_t)address.n) : NULL;
         if (port)
-            rw_buf_printf(&list, "%s%.*s://%.*s", list.n ? "," : "", name.n, name.p,
+            rw_buf_printf(&list, "%s%.*s://%s%.*s", list.n ? "," : "", name.n, name.p, host,
                           (int)(address.p + address.n - port), port);
     }
     const int rc = list.n ? rw_config_assign(c, RW_STR_LIT("listeners"), rw_str(rw_buf_cstr(&list)),

@@ -10,6 +10,7 @@
  * controller.listener.names are opened only on a node that process.roles makes a controller.
  */
 #include <strings.h>
+#include "base/text.h"
 #include "base/units.h"
 #include "config/config_private.h"
 #include "config/neighbors.h"
@@ -48,6 +49,15 @@ static bool parse_one(struct rw_str text, struct rw_endpoint *ret)
     return sep && sep != text.p &&
            copy_text(ret->name, sizeof(ret->name), text.p, (size_t)(sep - text.p)) &&
            rw_config_parse_address(sep + 3, text.p + text.n, ret);
+}
+
+bool rw_config_advertises_beyond_loopback(struct rw_str list)
+{
+    struct rw_endpoint e;
+    while (list.n > 0)
+        if (parse_one(rw_text_cut(&list, ','), &e) && !rw_host_is_loopback(e.host))
+            return true;
+    return false;
 }
 
 /* One entry, given those before it. */

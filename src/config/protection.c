@@ -51,7 +51,7 @@ static bool closes_a_listener(const struct rw_config *c, const char *value)
 static bool binds_the_listener(const struct rw_config *c, const char *value)
 {
     (void)value;
-    return !rw_config_is_set(c, "listeners") && rw_endpoint_is_any(&c->broker.listeners[0]);
+    return !rw_config_is_set(c, "listeners") && c->profile == RW_PROFILE_SERVER;
 }
 
 static const struct protection {
@@ -74,7 +74,7 @@ static const struct protection {
      "these addresses would have max.connections.per.ip; an ACL can deny an address"},
     {"max.connections", "", closes_a_listener, "the listener would take connections"},
     {"host.name", "0.0.0.0,::", binds_the_listener,
-     "it would listen on every address; name the host in listeners"},
+     "it would not choose the address to listen on; name the host in listeners"},
 };
 
 static const struct protection *protection_of(const char *key)

@@ -155,10 +155,11 @@ static const struct rw_config_key table[] = {
 
     /* listeners */
     {"listeners", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE, .flags = RW_CONFIG_DYNAMIC,
-     .fallback = "PLAINTEXT://:9092",
-     .dev = "PLAINTEXT://localhost:9092",
+     .fallback = "PLAINTEXT://localhost:9092",
      .doc = "Addresses to listen on, as NAME://host:port. A host name stands for all its "
-            "addresses on this machine, and an empty host for every address of the machine."},
+            "addresses on this machine, and an empty host for every address of the machine. If "
+            "advertised.listeners names a host other than loopback, the default of rollway server "
+            "is PLAINTEXT://:9092."},
     {"advertised.listeners", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE,
      .doc = "Addresses that clients are told to connect to, as NAME://host:port. The default is "
             "the value of listeners. A wildcard listener advertises this machine's name if that "
@@ -212,7 +213,8 @@ static const struct rw_config_key table[] = {
     {"rollway.http.rpc", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_RECORDS, .fallback = "off",
      .dev = "local", .one_of = "off|local|on", BROKER(http_rpc),
      .doc = "Who may call the gRPC services and their JSON routes, which the console uses: nobody "
-            "(off), clients on this machine (local), or any client (on)."},
+            "(off), clients on this machine (local), or any client (on). Except in rollway "
+            "dev, changes also require a user's credentials or the token."},
     {"rollway.http.rpc.token", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_RECORDS,
      BROKER(http_rpc_token),
      .doc = "If set, gRPC and JSON clients must send this value as a bearer token or password."},
@@ -319,7 +321,7 @@ static const struct rw_config_key table[] = {
      .doc = "Bytes written to the metadata log before a snapshot replaces them."},
     {"rollway.takeover.anyway", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_START,
      .fallback = "false", BROKER(takeover_anyway),
-     .doc = "Start on Apache Kafka's data directory or configuration even if some of its ACLs, "
+     .doc = "Start on Apache Kafka's data directory or configuration even if some of its "
             "policies or passwords would not be enforced, or its tiered storage would not be "
             "served."},
     {"rollway.ignore.dynamic.keys", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_NODE, .fallback = "",

@@ -199,6 +199,19 @@ def _():
     output_of(produce_from_the_other_host(b))
 
 
+@scenario("another machine gets in only after a setting has named an address for it")
+def _():
+    there()
+    for settings, is_open in (
+        ((), False),
+        (("advertised.listeners=PLAINTEXT://localhost:9092",), False),
+        ((f"advertised.listeners=PLAINTEXT://{HOST}:9092",), True),
+    ):
+        with start(LOCAL, "broker", *settings) as b:
+            same(9092, b.port)
+            same([True, is_open], [reached(host, 9092) for host in ("127.0.0.1", HOST)], settings)
+
+
 @scenario("from the same machine, with the defaults: rollway server and rollway dev")
 def _():
     for command, listeners in (("server", ANY), ("dev", "listeners=PLAINTEXT://127.0.0.1:0")):

@@ -272,7 +272,7 @@ def _():
     same(0, status, said)
     for line in (
         "cluster.id=from-the-image",
-        "listeners=IN://:29092,OUT://:9094",
+        "listeners=IN://:29092,OUT://localhost:9094",
         "ssl.keystore.location=/etc/kafka/secrets/node.jks",
         "ssl.client.auth=requested",
         "listener.name.out.ssl.client.auth=required",
@@ -300,8 +300,10 @@ def _():
         "process.roles=broker,controller\ncontroller.listener.names=C\n"
         "listeners=PLAINTEXT://:1,C://:2\n"
     )
-    broker = "process.roles=broker\ncontroller.quorum.bootstrap.servers=a:1\n"
+    hidden = "process.roles=broker\ncontroller.quorum.bootstrap.servers=a:1\n"
+    broker = hidden + "listeners=PLAINTEXT://:1\n"
     for text, words in (
+        (hidden, "only on localhost, but its controller is on a: set listeners"),
         ("process.roles=broker", "needs controllers"),
         ("process.roles=broker\ncontroller.quorum.voters=a:1", "is not id@host:port"),
         ("process.roles=broker\ncontroller.quorum.voters=1@a:1", "each node needs its own"),

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 on m1
-echo rollway.http.listen=m1:9644 | configure
+printf '%s\n' listeners=PLAINTEXT://m1:9092 rollway.http.listen=m1:9644 | configure
 serve start m1
 eventually rollway -b m1:9092 topic create t
 seq 3 | rollway -b m1:9092 produce t
