@@ -71,7 +71,8 @@ class ThreadTimes:
 
 def new_node(*settings: str) -> Web:
     services = (f"rollway.http.{name}=local" for name in ("ingest", "search", "rpc"))
-    return Web(f"rollway.cores={options.cores}", *services, *settings, command="server")
+    return Web(f"rollway.cores={options.cores}", *services, "rollway.http.anonymous=rpc", *settings,
+               command="server")
 
 
 def by_all_clients(client: Callable[[int], Any]) -> list[Any]:

@@ -33,7 +33,7 @@
 {"rollway.http.anonymous", RW_SCOPE_BROKER, RW_CONFIG_LIST, RW_ABOUT_SECURITY, .fallback = "",
  .one_of = "search|ingest|rpc|schemas",
  .doc = "On a node with authentication, the HTTP routes that also accept unauthenticated callers, "
-        "as ANONYMOUS."},
+        "as ANONYMOUS. On any node, rpc also lets such callers make changes and read records."},
 {"rollway.syslog.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_LOGS,
  BROKER(access.syslog_user),
  .doc = "The user whose permissions apply to syslog messages. If unset, the user is ANONYMOUS, "

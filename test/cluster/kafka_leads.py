@@ -34,6 +34,7 @@ def start():
     c.nodes.remove(c.brokers.pop())
     c[KAFKA].program, c.syslog = "kafka", free_port()
     c[OURS].keys.update({"rollway.http." + kind: "local" for kind in ("rpc", "ingest", "search")})
+    c[OURS].keys["rollway.http.anonymous"] = "rpc"
     c[OURS].keys["rollway.syslog.listen"] = f"127.0.0.1:{c.syslog}"
     c[OURS].keys["rollway.syslog.topic"] = "logs"
     c[OURS].keys["rollway.audit.topic"] = "audit"

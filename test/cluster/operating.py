@@ -26,7 +26,7 @@ def admin_call(at, method, **fields):
 
 @scenario("a broker in maintenance leads only what no other can, also after restarts")
 def _():
-    c = Cluster(rollway_http_rpc="local")
+    c = Cluster(rollway_http_rpc="local", rollway_http_anonymous="rpc")
     c.create("t", SPREAD)
     c.create("single", [(1,)])
     c[1].rollway("cluster", "maintenance", "on", 7, status=5)

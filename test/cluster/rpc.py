@@ -14,9 +14,11 @@ from kit import SPREAD, TOP, Cluster, adopt, main, same, scenario, step, until, 
 from kit.calls import Calls, fails, grpc, records_of
 from kit.health import is_missed
 
+OPEN = {"rollway_http_rpc": "local", "rollway_http_anonymous": "rpc"}
+
 
 def cluster():
-    c = Cluster(rollway_http_rpc="local", share_coordinator_state_topic_num_partitions=3)
+    c = Cluster(**OPEN, share_coordinator_state_topic_num_partitions=3)
     c.create("t", SPREAD)
     return c, {node.id: Calls(node.http) for node in c.brokers}
 
@@ -140,7 +142,7 @@ def _():
 
 @scenario("the example writes each line once, though its broker and leader is killed")
 def _():
-    c = Cluster(rollway_http_rpc="local")
+    c = Cluster(**OPEN)
     c.create("t", ((1, 2, 3),))
     subprocess.run(
         [

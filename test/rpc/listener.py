@@ -83,13 +83,33 @@ def _():
             "token",
             Calls(b.http, metadata=[("authorization", "Bearer x")]).ListTopics,
         )
-        Calls(b.http, metadata=[("authorization", "Bearer secret")]).ListTopics()
+        Calls(b.http, metadata=[("authorization", "Bearer secret")]).CreateTopic(topic="t")
         fails("UNAUTHENTICATED", "token", b.rpc.ListTopics)
 
 
-@scenario(
-    "web pages change things only on a developer's machine or after a login, and other sites never"
-)
+@scenario("without a login, no client changes anything or reads what search would not show it")
+def _():
+    for mode in ("on", "local"):
+        with GrpcBroker("rollway.http.rpc=" + mode, "rollway.http.search=on",
+                        command="server") as b:
+            b.create("t")
+            same(False, post(b, "GetCluster", "")[1]["canChange"])
+            same(403, post(b, "DeleteTopic", {"topic": "t"})[0])
+            fails("PERMISSION_DENIED", "need a login", b.rpc.DeleteTopic, topic="t")
+            b.rpc.Read(topic="t")
+            b.restart(signal.SIGTERM, "rollway.http.search.token=reader")
+            same(401, post(b, "Read", {"topic": "t"})[0])
+            for name, request in (("Consume", {"topic": "t"}), ("Search", {"query": "*"})):
+                fails("UNAUTHENTICATED", "search.token", getattr(b.rpc, name), **request)
+            reader = Calls(b.http, metadata=[("authorization", "Bearer reader")])
+            reader.Read(topic="t")
+            fails("PERMISSION_DENIED", "need a login", reader.DeleteTopic, topic="t")
+            b.restart(signal.SIGTERM, "rollway.http.anonymous=rpc")
+            b.rpc.Read(topic="t")
+            b.rpc.DeleteTopic(topic="t")
+
+
+@scenario("a developer's machine changes things without a login, but no proxy and no other site")
 def _():
     page = {"Sec-Fetch-Site": "same-origin"}
     with GrpcBroker() as b:
@@ -103,8 +123,13 @@ def _():
             "own machine",
             Calls(b.http, metadata=[("x-forwarded-for", "192.0.2.1")]).ListTopics,
         )
+        as_nginx = b.connect()
+        as_nginx.sendall(f"POST {METHODS['DeleteTopic'][0]} HTTP/1.0\r\nHost: 127.0.0.1\r\n"
+                         "Content-Type: application/json\r\nContent-Length: 13\r\n\r\n"
+                         '{"topic":"t"}'.encode())
+        assert b" 403 " in as_nginx.makefile("rb").readline()
         b.restart(signal.SIGTERM, "rollway.http.rpc=on")
-        same([False, True], [post(b, "GetCluster", "", **h)[1]["canChange"] for h in (page, {})])
+        same([False, False], [post(b, "GetCluster", "", **h)[1]["canChange"] for h in (page, {})])
         same("permission_denied", post(b, "DeleteTopic", {"topic": "t"}, **page)[1]["code"])
         b.restart(signal.SIGTERM, "rollway.http.rpc.read.only=true")
         for name in (

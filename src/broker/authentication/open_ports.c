@@ -42,7 +42,7 @@ static struct guard guard_of(const struct rw_broker_config *b, enum rw_routes_ki
     return all[routes];
 }
 
-static bool is_opened(const struct rw_config *config, enum rw_routes_kind routes)
+bool rw_routes_are_opened(const struct rw_config *config, enum rw_routes_kind routes)
 {
     if (routes == RW_ROUTES_METRICS)
         return rw_config_broker(config)->access.are_metrics_open;
@@ -66,7 +66,7 @@ static bool has_open_listener(const struct rw_gates *g, const struct rw_broker_c
 bool rw_gates_admit_anonymous(const struct rw_gates *g, const struct rw_config *config,
                               enum rw_routes_kind routes, bool is_local)
 {
-    if (!rw_gates_demand_login(g) || is_opened(config, routes))
+    if (!rw_gates_demand_login(g) || rw_routes_are_opened(config, routes))
         return true;
     const struct rw_broker_config *b = rw_config_broker(config);
     return is_local && has_open_listener(g, b) &&

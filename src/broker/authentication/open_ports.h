@@ -16,6 +16,8 @@ enum rw_routes_kind {
     RW_ROUTES_METRICS
 };
 
+/* A setting opens them to anonymous callers. */
+bool rw_routes_are_opened(const struct rw_config *config, enum rw_routes_kind routes);
 /* g may be NULL. */
 bool rw_gates_demand_login(const struct rw_gates *g);
 /* Whether a caller without a login gets in as ANONYMOUS, as far as logins go. is_local: it is on

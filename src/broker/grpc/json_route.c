@@ -151,9 +151,9 @@ static void call_method(struct rw_http_call *http)
     struct rw_rpc_hub *hub = rw_rpc_hub_of(http->shard);
     const struct rw_rpc_method *method =
         rw_rpc_find_method(hub->all->methods, rw_str(http->req->path));
-    const struct rw_rpc_caller caller = {http->peer,
-                                         .why_no_changes = rw_http_why_no_changes(http, http->req),
-                                         "", http->req->tenant};
+    const struct rw_rpc_caller caller = {
+        http->peer, .limits = rw_http_limits_of(http, http->req, http->principal.name), "",
+        http->req->tenant};
     struct exchange *x = rw_arena_zalloc(&http->arena, sizeof(*x));
     const char *why = "the broker is out of memory";
     /* A form on another site's page cannot send this type, whatever else its browser hides. */

@@ -82,12 +82,16 @@ static void *log_in(struct rw_grpc_session *s, struct rw_rpc_call *call)
     struct visitor *v = rw_rpc_array(call, 1, sizeof(*v));
     if (!v)
         return NULL;
-    call->caller.why_no_changes = rw_http_why_no_changes(c->http, &s->head);
     *v = (struct visitor){c, call,
                           rw_http_login_new(c->http, call->method->guard, &s->head, obey_login, v)};
-    if (!v->login)
+    if (!v->login) {
         rw_rpc_no_memory(call);
-    else if (!v->login->is_pending)
+        return NULL;
+    }
+    /* The next call overwrites the head. A pending login ends with a user, or ends the call. */
+    call->caller.limits =
+        rw_http_limits_of(c->http, &s->head, v->login->is_pending || v->login->who.name);
+    if (!v->login->is_pending)
         obey_login(v);
     return v->login;
 }

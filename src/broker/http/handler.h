@@ -107,8 +107,14 @@ void rw_http_hang_up(struct rw_http_call *call);
 
 /* It comes from this machine, and not through a proxy that names another. */
 bool rw_http_is_local_call(const struct rw_http_call *call);
-/* Why a request that RW_HTTP_RPC has let in may only look. NULL: it may change things. */
-const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r);
+
+/* What a caller that RW_HTTP_RPC has let in may not do, whatever the ACLs say. NULL: it may. */
+struct rw_http_limits {
+    const char *why_no_changes, *why_no_records;
+    bool records_need_token;
+};
+struct rw_http_limits rw_http_limits_of(struct rw_http_call *call, const struct rw_http_request *r,
+                                        bool is_user);
 
 /* ---- what the peer prefers (negotiate.c) ---- */
 

@@ -20,7 +20,8 @@ struct rw_http_access {
 struct rw_http_policy {
     struct rw_http_access search, ingest, rpc, schemas;
     bool rpc_is_read_only, has_authorizer, are_metrics_open;
-    const char *hosts; /* further names of the broker, with commas; may be NULL */
+    bool is_for_developer; /* rollway dev */
+    const char *hosts;     /* further names of the broker, with commas; may be NULL */
     size_t body_bytes_max;
     size_t other_bodies_bytes; /* a large body is refused while the others take more; 0: never */
 };

@@ -1,5 +1,6 @@
 /* From a request to its handler: find the route, check who asks, check the method. */
 #include "base/assert.h"
+#include "broker/authentication/open_ports.h"
 #include "broker/authorization/needs.h"
 #include "broker/authorization/quota.h"
 #include "broker/http/http_private.h"
@@ -58,17 +59,35 @@ bool rw_http_hand_over(struct rw_http_conn *c)
     return true;
 }
 
-const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r)
+/*
+ * Loopback is no credential, because a proxy on this machine may hide its clients. Only `rollway
+ * dev` trusts it, and not with HTTP/1.0, which is the only sign of nginx with default settings.
+ *
+ *   the caller                                     changes   records
+ *   a user, the token, or rollway.http.anonymous   yes       yes
+ *   local, at `rollway dev`                        yes       if search would admit it
+ *   any other                                      no        if search would admit it
+ */
+struct rw_http_limits rw_http_limits_of(struct rw_http_call *call, const struct rw_http_request *r,
+                                        bool is_user)
 {
-    const struct rw_http_policy *policy = &rw_http_conn_of(call)->http->args.policy;
-    const bool is_known = call->principal.name || (policy->rpc.token && *policy->rpc.token) ||
-                          !strcmp(policy->rpc.mode, "local");
+    const struct rw_http_args *args = &rw_http_conn_of(call)->http->args;
+    const struct rw_http_policy *policy = &args->policy;
+    struct rw_http_limits limits = {0};
+    if (!is_user && !rw_http_has_token(&policy->rpc, r) &&
+        !rw_routes_are_opened(args->broker->config, RW_ROUTES_RPC)) {
+        const struct rw_http_refusal search =
+            rw_http_check_access(policy, RW_HTTP_SEARCH, r, &call->peer);
+        limits.why_no_records = search.why;
+        limits.records_need_token = search.status == 401;
+        if (!policy->is_for_developer || strcmp(policy->rpc.mode, "local") != 0 || r->old)
+            limits.why_no_changes = "changes need a login: authenticate as a user, or set "
+                                    "rollway.http.rpc.token and send it";
+    }
     if (policy->rpc_is_read_only)
-        return "this broker changes nothing for these calls: rollway.http.rpc.read.only is set";
-    if (!is_known && (r->origin[0] || r->fetch_site[0]))
-        return "a web page may change things only after a login: set rollway.http.rpc.token, or "
-               "have users";
-    return NULL;
+        limits.why_no_changes =
+            "this broker changes nothing for these calls: rollway.http.rpc.read.only is set";
+    return limits;
 }
 
 bool rw_http_is_local_call(const struct rw_http_call *call)

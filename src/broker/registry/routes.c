@@ -57,7 +57,9 @@ static void begin_call(struct rw_http_call *call)
         .who = call->principal,
         .client = RW_STR_LIT("http"),
         /* The console's limits hold here too; serializers are no web pages. */
-        .why_no_changes = is_of_web_page ? rw_http_why_no_changes(call, req) : NULL,
+        .why_no_changes = is_of_web_page
+                              ? rw_http_limits_of(call, req, call->principal.name).why_no_changes
+                              : NULL,
         .done = call_answered};
     call->state = r;
     call->cancel = cancel_call;

@@ -376,11 +376,17 @@ struct rw_rpc_call *rw_rpc_open(struct rw_rpc_hub *hub, const struct rw_rpc_meth
 
 void rw_rpc_admit(struct rw_rpc_call *call, const struct rw_principal *who)
 {
+    const struct rw_http_limits *limits = &call->caller.limits;
     call->caller.who = *who;
     if (who->name)
         call->caller.who.name = copy_text(call, who->name);
-    if ((call->method->flags & RW_RPC_CHANGES) && call->caller.why_no_changes)
-        rw_rpc_deny(call, call->caller.why_no_changes);
+    if ((call->method->flags & RW_RPC_CHANGES) && limits->why_no_changes)
+        rw_rpc_deny(call, limits->why_no_changes);
+    if ((call->method->flags & RW_RPC_READS) && limits->why_no_records)
+        rw_rpc_fail(call,
+                    limits->records_need_token ? RW_RPC_UNAUTHENTICATED : RW_RPC_PERMISSION_DENIED,
+                    "without a login, records are subject to the settings of search: %s",
+                    limits->why_no_records);
     if (*call->caller.tenant &&
         rw_str_is(rw_rpc_service_of(call->method), "rollway.v1.BrokerService"))
         rw_rpc_deny(call,

@@ -57,8 +57,8 @@ struct rw_rpc_message {
 /* What the door knows of who calls. */
 struct rw_rpc_caller {
     struct rw_net_peer peer;
-    struct rw_principal who;    /* from rw_rpc_admit() on */
-    const char *why_no_changes; /* NULL: it may change things, as far as its rights go */
+    struct rw_principal who; /* from rw_rpc_admit() on */
+    struct rw_http_limits limits;
     const char *topic, *tenant; /* X-Rollway-Topic and X-Scope-OrgID; "": none */
     bool is_twin; /* of a call on another shard, which is the one that counts; relay.c */
 };

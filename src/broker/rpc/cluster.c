@@ -138,7 +138,7 @@ static void describe_cluster(struct rw_rpc_call *call)
     out->node_id = rw_rpc_here(call);
     out->version = ROLLWAY_VERSION;
     out->user = rw_rpc_text(call, rw_str(call->caller.who.name));
-    out->can_change = !call->caller.why_no_changes;
+    out->can_change = !call->caller.limits.why_no_changes;
     for (; out->n_nodes < meta->n_brokers; out->n_nodes++)
         describe_node(call, l, out->nodes[out->n_nodes], &meta->brokers[out->n_nodes]);
     count_partitions(call, out);

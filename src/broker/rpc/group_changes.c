@@ -119,8 +119,8 @@ void rw_rpc_reset_offsets(struct rw_rpc_call *call)
 {
     const Pb__ResetOffsetsRequest *in = call->in;
     struct resetting *r = call->state = rw_rpc_array(call, 1, sizeof(*r));
-    if (!in->dry_run && call->caller.why_no_changes)
-        rw_rpc_deny(call, call->caller.why_no_changes);
+    if (!in->dry_run && call->caller.limits.why_no_changes)
+        rw_rpc_deny(call, call->caller.limits.why_no_changes);
     if (!in->to || !in->to->at_case)
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "to is missing");
     if (call->has_ended)

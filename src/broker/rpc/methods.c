@@ -18,15 +18,16 @@ const struct rw_rpc_method rw_rpc_methods[] = {
      .bulk = RECORDS},
     {METHOD(Broker, ProduceStream, produce_stream, rw_rpc_produce), RW_RPC_STREAMS | RW_RPC_CHANGES,
      .needs = AS(PRODUCE), .bulk = RECORDS},
-    {METHOD(Broker, Read, read, rw_rpc_read), .needs = AS(FETCH)},
-    {METHOD(Broker, Consume, consume, rw_rpc_consume), RW_RPC_STREAMS_OUT, .needs = AS(FETCH)},
+    {METHOD(Broker, Read, read, rw_rpc_read), RW_RPC_READS, .needs = AS(FETCH)},
+    {METHOD(Broker, Consume, consume, rw_rpc_consume), RW_RPC_STREAMS_OUT | RW_RPC_READS,
+     .needs = AS(FETCH)},
     {METHOD(Broker, ConsumeGroup, consume_group, rw_rpc_consume_group),
-     RW_RPC_STREAMS | RW_RPC_CHANGES, .needs = AS(OFFSET_COMMIT)},
-    {METHOD(Broker, Receive, receive, rw_rpc_receive), RW_RPC_STREAMS | RW_RPC_CHANGES,
-     .needs = AS(SHARE_FETCH)},
+     RW_RPC_STREAMS | RW_RPC_CHANGES | RW_RPC_READS, .needs = AS(OFFSET_COMMIT)},
+    {METHOD(Broker, Receive, receive, rw_rpc_receive),
+     RW_RPC_STREAMS | RW_RPC_CHANGES | RW_RPC_READS, .needs = AS(SHARE_FETCH)},
 
     /* It sees the topics that the caller may read. */
-    {METHOD(Search, Search, search, rw_rpc_search), .flags = RW_RPC_STREAMS_OUT},
+    {METHOD(Search, Search, search, rw_rpc_search), .flags = RW_RPC_STREAMS_OUT | RW_RPC_READS},
 
     {METHOD(Admin, GetCluster, get_cluster, rw_rpc_get_cluster), .needs = AS(DESCRIBE_CLUSTER)},
     /* The lists have what the caller may describe. */

@@ -9,7 +9,8 @@ enum rw_rpc_flag {
     RW_RPC_STREAMS_IN = 1,
     RW_RPC_STREAMS_OUT = 2,
     RW_RPC_STREAMS = 3,
-    RW_RPC_CHANGES = 4 /* refused to callers who may only look */
+    RW_RPC_CHANGES = 4, /* refused to callers who may only look */
+    RW_RPC_READS = 8    /* it returns records */
 };
 
 struct rw_rpc_method {

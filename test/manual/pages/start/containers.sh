@@ -63,11 +63,11 @@ fi
 refused rollway server --check-config --set rollway.advertised.neighbors=10.0.0.0/33 2>/tmp/log
 grep 'not an address or a network' /tmp/log
 
-# The settings of the package open the console to the machine itself.
+# The settings of the package let the machine itself view the console.
 background rollway server --strict --config /source/deploy/system/server.properties
 eventually /source/deploy/image/rollway-ready
 same 200 "$(console)"
-same true "$(jq .canChange /tmp/answer)"
+same false "$(jq .canChange /tmp/answer)"
 same 403 "$(console -H 'X-Forwarded-For: 192.0.2.1')"
 stop
 
