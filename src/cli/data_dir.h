@@ -1,7 +1,11 @@
-/* What a node's process keeps in its data directory for the sake of `rollway log`. */
+/* What a node's process does to its data directory besides the broker: modes, marks and locks. */
 #pragma once
 
 #include "env/env.h"
+
+/* Narrows the umask, and closes `dir` to other users if it is open to them. A directory that lets
+ * only its group in keeps doing so (private_files.h). A failure is logged. */
+void rw_data_dir_make_private(const struct rw_env *env, const char *dir);
 
 /* Makes or removes RW_CONTROLLER_MARK, without a sync: every start does it again. A failure is
  * logged. */

@@ -1,4 +1,5 @@
-/* Backups and exports hold what ACLs guard, so other users of the machine must not read them. */
+/* Data directories, backups and exports hold what ACLs guard, so other users of the machine must
+ * not read them. */
 #pragma once
 
 #include <sys/types.h>

@@ -537,6 +537,7 @@ static int make_server(struct running *r, struct rw_err *err)
         .schemas = {r->broker->http_schemas, r->broker->http_schemas_token,
                     r->broker->access.schemas_user},
         .rpc_is_read_only = r->broker->http_rpc_read_only,
+        .is_for_developer = r->profile == RW_PROFILE_DEV,
         .has_authorizer = r->broker->access.has_authorizer,
         .are_metrics_open = r->broker->access.are_metrics_open,
         .hosts = r->broker->http_hosts,
@@ -592,6 +593,7 @@ static int serve(struct running *r, struct rw_err *err)
     rw_os_heap_fit((uint64_t)rw_config_memory_budget(r->config));
     rw_accounts_trim_at((size_t)rw_config_memory_share(r->config, RW_MEMORY_SEARCHES),
                         rw_os_heap_trim);
+    rw_data_dir_make_private(&r->env, r->broker->log_dirs);
     int code = open_bucket(r, err);
     if (!code)
         code = rw_data_dir_lock_links(&r->env, r->broker->log_dirs, &r->link_locks, err);

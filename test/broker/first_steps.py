@@ -43,6 +43,27 @@ def _() -> None:
             takes_identity(b, node)
 
 
+@scenario("the data is private to the broker's user, also what an earlier release left open")
+def _() -> None:
+    def open_to_others(top: pathlib.Path) -> set[str]:
+        return {p.name for p in (top, *top.iterdir()) if p.stat().st_mode & 0o077}
+
+    data = pathlib.Path(here("private"))
+    without_umask = ("sh", "-c", 'umask 0; exec "$@"', "-")
+    with Broker(command="server", data=str(data), wrap=without_umask) as b:
+        b.create("t")
+        b.produce("t", 0, batch())
+        same(set(), open_to_others(data) | open_to_others(data / "t-0"))
+        for others in (set(), {"private", "www"}):
+            b.stop()
+            if others:
+                (data / "www").mkdir()
+            for path in (data, *data.iterdir()):
+                path.chmod(0o755 if path.is_dir() else 0o644)
+            b.start()
+            same(others, open_to_others(data))
+
+
 @scenario("an interrupted reset is completed")
 def _() -> None:
     for deleted in ".rollway-controller", "meta.properties":

@@ -12,7 +12,7 @@ apt() { apt-get -q -y --no-install-recommends "$@"; }
 start() {
     local command
     read -ra command < <(sed -n 's/^ExecStart=//p' /lib/systemd/system/rollway.service)
-    install -d -o rollway -g rollway -m 750 /var/lib/rollway
+    install -d -o rollway -g rollway -m 700 /var/lib/rollway
     setpriv --reuid rollway --regid rollway --clear-groups "${command[@]}" &
     server=$!
     rollway cluster health -e -b "$broker" --timeout 2m
