@@ -2,6 +2,7 @@
 #include "broker/data_check.h"
 
 #include "base/mem.h"
+#include "broker/metadata/view.h"
 #include "broker/metadata/weak_settings.h"
 #include "broker/partition/journal_file.h"
 #include "broker/quorum/kafka_takeover.h"
@@ -65,6 +66,19 @@ int rw_data_check_owner(const struct rw_env *env, const struct rw_config *config
     return b->is_controller ? rw_takeover_inspect(env, b, ret_err) : RW_OK;
 }
 
+int rw_data_check_stored_acls(const struct rw_env *env, const struct rw_config *config,
+                              struct rw_err *ret_err)
+{
+    const struct rw_broker_config *b = rw_config_broker(config);
+    struct rw_stored_topics *stored;
+    /* The controller's own start reports a metadata log that cannot be read. */
+    if (b->access.has_authorizer || rw_stored_topics_read(env, b->log_dirs, &stored) != RW_OK)
+        return RW_OK;
+    const int rc = rw_view_check_acls(config, rw_stored_topics_image(stored), ret_err);
+    rw_stored_topics_free(stored);
+    return rc;
+}
+
 /* ---- what stops the start ---- */
 
 struct dry_run {
@@ -108,6 +122,8 @@ static int check_controller(const struct rw_env *env, const struct rw_config *co
     int rc = rw_quorum_inspect(&run->quorum, &run->broker, identity, &hooks, ret_err);
     if (rc == RW_OK)
         rc = check_first_users(b, &run->image, ret_err);
+    if (rc == RW_OK)
+        rc = rw_data_check_stored_acls(env, config, ret_err);
     rw_meta_deinit(&run->image);
     rw_free(run);
     return rc;

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "broker/authorization/quota.h"
 #include "config/memory.h"
+#include "broker/connection/login.h"
 #include "broker/connection/memory.h"
 #include "broker/coordinator/transactions.h"
 #include "broker/coordinator/cell.h"
@@ -124,6 +125,9 @@ static int start_replicas(struct rw_shard *s)
 static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta)
 {
     int rc = rw_replicas_apply(s, delta);
+    if (s->conns->users_seen != rw_access_changes(s))
+        rw_logins_end_deleted(s);
+    s->conns->users_seen = rw_access_changes(s);
     rw_routes_metadata_changed(s);
     rw_masks_metadata_changed(s, delta);
     rw_cells_metadata_changed(s, delta);
@@ -147,7 +151,10 @@ static int look_at_dir(void *arg, const struct rw_log_dir *d, struct rw_err *ret
     const struct rw_broker *b = arg;
     struct rw_log_dir_identity identity;
     rw_log_dir_identity(d, &identity);
-    return rw_data_check_owner(b->env, b->config, &identity, ret_err);
+    const int rc = rw_data_check_owner(b->env, b->config, &identity, ret_err);
+    return rc || rw_config_broker(b->config)->is_broker
+               ? rc
+               : rw_data_check_stored_acls(b->env, b->config, ret_err);
 }
 
 static int service_open(struct rw_broker *b, struct rw_err *ret_err)

@@ -132,6 +132,8 @@ def _():
     b.stop()
     shutil.rmtree(b.data)
     rollway(b, "log", "restore", "backup", b.data)
+    refused = b.try_start("--set", "authorizer.class.name=")
+    assert refused.returncode == 2 and "ACLs, which this node" in refused.stderr, refused
     b.start()
     same(before, [rollway(b, kind, "list") for kind in ("acl", "quota")])
 

@@ -120,6 +120,22 @@ def _():
     same((31, []), (told["troubles_error_code"], told["troubles"]), "what she is told")
 
 
+@scenario("a node without an authorizer stops at the first ACL, and does not start again")
+def _():
+    refusal = "1 ACLs, which this node would not enforce"
+    c = Cluster(start=False, size=2, authorizer_class_name=AUTHORIZER, super_users="User:ANONYMOUS")
+    c[2].keys["authorizer.class.name"] = ""
+    c.start()
+    c[1].ask("CreateAcls", 2, creations=[acl("allow ann read topic t")])
+    c[2].ends_saying(refusal)
+    if options.controller == "rollway":
+        c[1].stop()
+        c.controller.stop()
+        c.controller.keys["authorizer.class.name"] = ""
+        c.controller.start()
+        c.controller.ends_saying(refusal)
+
+
 @scenario("the audit topic names the user once, whichever broker was asked and whoever decided")
 def _():
     c = secured(rollway_audit_topic="audit", rollway_http_rpc="local")

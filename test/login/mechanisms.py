@@ -135,6 +135,25 @@ def _():
     assert salts[0] == salts[1] != salts[2]
 
 
+@scenario("a deleted user's connections end, also one whose login had begun; a new password ends "
+          "none")
+def _():
+    users = ";".join(f"SCRAM-SHA-512=[name={name},password=p]" for name in ("ann", "bob", "eve"))
+    b = Listening(SASL, "sasl.enabled.mechanisms=SCRAM-SHA-512", "rollway.initial.users=" + users)
+    ann, bob = (scram(connect(b.ports["S"]), name, "p") for name in ("ann", "bob"))
+    b.rollway("user", "set", "bob", stdin="another\n")
+    b.rollway("user", "delete", "ann")
+    same(b"", ann.s.recv(1), "an idle connection")
+    assert is_served(bob)
+
+    def delete_meanwhile(final, own):
+        b.rollway("user", "delete", "eve")
+        until(lambda: "eve" not in b.rollway("user", "list"), "eve is still a user")
+        return final
+
+    assert not is_served(scram(connect(b.ports["S"]), "eve", "p", 512, delete_meanwhile))
+
+
 @scenario("a session ends unless the same user logs in again by the same mechanism")
 def _():
     lives = ("listener.name.s.plain.connections.max.reauth.ms=100", "connections.max.reauth.ms=1h")

@@ -7,6 +7,7 @@ import struct
 
 from kit import Broker, batch, batches, errors, main, same, scenario, until
 from kit.kwire import APIS, Reader, encode
+from kit.logins import AUTHORIZER
 from kit.permits import CLUSTER, TOPIC, acl, add_acls, log_in, remove_acl, set_quota
 from kit.requests import OF_GROUP, SET
 from kit.secured import Secured, basic
@@ -251,6 +252,21 @@ def _():
     ):
         done = b.try_start("--set", setting)
         assert done.returncode and words in done.stderr and "hush" not in done.stderr, done
+
+
+@scenario("data with ACLs is not served without an authorizer, until they are removed")
+def _():
+    b = Broker(AUTHORIZER, "super.users=User:ANONYMOUS")
+    add_acls(b, "allow ann read topic t")
+    b.stop()
+    without = ("--set", "authorizer.class.name=", "--set", "rollway.takeover.anyway=true")
+    for more in ((), ("--check-config",)):
+        done = b.try_start(*without, *more)
+        assert done.returncode == 2 and "1 ACLs, which this node" in done.stderr, done
+    b.start()
+    remove_acl(b, "allow ann read topic t")
+    b.restart(signal.SIGTERM, "authorizer.class.name=")
+    b.create("t")
 
 
 @scenario("rollway user, acl and quota")

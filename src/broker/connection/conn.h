@@ -195,6 +195,7 @@ struct rw_conns {
     uint32_t n_free_calls;
     struct rw_output spare[32];
     uint32_t n_spare;
+    uint64_t users_seen; /* rw_access_changes() when deleted users were last looked for */
     int parties_stopped; /* so many, from the first */
     bool stopping;       /* clients at least */
     int64_t stop_at_us;  /* stopping: when what is left is cut off */

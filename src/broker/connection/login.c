@@ -16,6 +16,8 @@
 #include "broker/metrics/metrics.h"
 #include "wire/messages.h"
 
+#define USER_DELETED "its user was deleted"
+
 void rw_login_tell_failure(struct rw_shard *s, const struct rw_net_peer *peer, const char *what,
                            const char *user, const char *why)
 {
@@ -124,6 +126,29 @@ void rw_login_answer(struct rw_request *req, bool is_last)
     rw_request_done(req);
 }
 
+/* A new password leaves connections open, as in Kafka, so that it can be rotated under load. */
+static bool has_deleted_user(const struct rw_conn *c)
+{
+    const struct rw_login *l = c->login;
+    const struct rw_service *service = c->shard->broker->service;
+    struct rw_scram_secret secret;
+    if (!l || !l->user || (l->mechanism != RW_SASL_SCRAM_256 && l->mechanism != RW_SASL_SCRAM_512))
+        return false;
+    for (int m = RW_SASL_SCRAM_512; m >= RW_SASL_SCRAM_256; m--)
+        if (service->scram_secret(c->shard, rw_str(l->user), m, &secret) != RW_E_NOT_FOUND)
+            return false;
+    return true;
+}
+
+void rw_logins_end_deleted(struct rw_shard *s)
+{
+    RW_LIST_EACH_SAFE (it, next, &s->conns->all) {
+        struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, link);
+        if (c->sock && has_deleted_user(c))
+            (void)turn_away(c, USER_DELETED);
+    }
+}
+
 bool rw_login_admits_size(struct rw_conn *c, size_t n)
 {
     return c->login->stage == RW_LOGIN_DONE || n <= c->login->gate->frame_bytes_max ||
@@ -146,6 +171,9 @@ bool rw_login_admits(struct rw_conn *c, const uint8_t *frame, size_t n)
     const int key = n >= 4 ? rw_load_be16(frame) : -1;
     if (c->sock->user && !l->user && !rw_login_succeed(l, c->sock->user, INT64_MAX))
         return turn_away(c, "out of memory");
+    /* The user may have been deleted during the exchange, or while the connection moved. */
+    if (has_deleted_user(c))
+        return turn_away(c, USER_DELETED);
     if (l->is_bare || key == RW_API_SASL_HANDSHAKE || key == RW_API_SASL_AUTHENTICATE)
         return true;
     if (l->stage == RW_LOGIN_DONE)

@@ -35,6 +35,9 @@ bool rw_gate_accept(struct rw_shard *s, const struct rw_gate *gate, struct rw_so
 void rw_login_tell_failure(struct rw_shard *s, const struct rw_net_peer *peer, const char *what,
                            const char *user, const char *why);
 
+/* Closes the shard's connections whose SCRAM user no longer exists. */
+void rw_logins_end_deleted(struct rw_shard *s);
+
 /* ---- for api/sasl.c ---- */
 
 /* Gives the connection its principal. ends_us: as above. False: no memory. */

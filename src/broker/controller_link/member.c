@@ -298,9 +298,12 @@ static void surveyed(struct rw_job *job)
 {
     struct rw_uplink *u = RW_CONTAINER(job, struct rw_uplink, member.survey);
     struct rw_member *m = &u->member;
+    struct rw_err err;
     if (m->survey_code) {
         rw_uplink_fail(u, m->survey_code, "cannot tidy up %s: %s", u->config->log_dirs,
                        rw_code_text(m->survey_code));
+    } else if (rw_view_check_acls(u->broker->config, &u->zero->view->meta, &err)) {
+        rw_link_fail(u->zero, &err);
     } else if (m->stage == RW_STAGE_STARTING) {
         m->has_started = true;
         rw_uplink_round(&m->start, start_shard, shards_started);

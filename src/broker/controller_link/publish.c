@@ -30,6 +30,8 @@ static int apply_news(struct rw_shard *s, struct rw_err *ret_err)
                         "another process has registered as node %d, or the node was removed from "
                         "the cluster: this one steps down. Each broker needs its own node.id",
                         u->config->node_id);
+    if (rc == RW_OK && has_started)
+        rc = rw_view_check_acls(s->config, &s->view->meta, ret_err);
     if (rc == RW_OK && has_started && (rc = u->hooks->changed(s, &delta)) != RW_OK)
         (void)rw_err_set(ret_err, rc, "cannot follow the metadata: %s", rw_code_text(rc));
     rw_meta_forget_kept(&s->view->meta); /* only a controller writes snapshots */

@@ -127,6 +127,18 @@ static int configure(struct rw_shard *s)
     return RW_OK;
 }
 
+int rw_view_check_acls(const struct rw_config *config, const struct rw_meta *image,
+                       struct rw_err *ret_err)
+{
+    if (image->acls.by_id.n == 0 || rw_config_broker(config)->access.has_authorizer)
+        return RW_OK;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "the cluster has %zu ACLs, which this node would not enforce: set "
+                      "authorizer.class.name=" RW_STANDARD_AUTHORIZER " and super.users. To run "
+                      "without an authorizer, first remove the ACLs with `rollway acl remove`",
+                      image->acls.by_id.n);
+}
+
 bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind kind)
 {
     for (size_t i = 0; i < delta->n; i++)

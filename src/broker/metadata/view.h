@@ -30,6 +30,9 @@ RW_MUST int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_s
  * stays NULL until something is set. RW_E_NOMEM. */
 RW_MUST int rw_view_overlay(const struct rw_config *base, const struct rw_meta *image,
                             struct rw_config **overlay);
+/* RW_E_INVAL: the image has ACLs, and this node has no authorizer to enforce them. */
+RW_MUST int rw_view_check_acls(const struct rw_config *config, const struct rw_meta *image,
+                               struct rw_err *ret_err);
 /* It has a change of this kind, or a whole new image. */
 bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind kind);
 void rw_view_stop(struct rw_shard *s);

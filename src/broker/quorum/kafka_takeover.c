@@ -146,11 +146,6 @@ static int check_unserved(const struct look *l)
     rw_buf_init(&what);
     rw_buf_init(&tiered);
     size_t topics = name_tiered(&l->meta, &tiered);
-    if (u.acls && !config->access.has_authorizer)
-        rw_buf_printf(
-            &what,
-            "%zu ACLs are not enforced without authorizer.class.name=" RW_STANDARD_AUTHORIZER "; ",
-            u.acls);
     if (has_sasl_listener(config))
         u.users = 0;
     if (u.users + u.tokens)
@@ -159,7 +154,12 @@ static int check_unserved(const struct look *l)
     if (topics)
         rw_buf_printf(&what, "records in tiered storage are not served (%s%s); ",
                       rw_buf_cstr(&tiered), topics > NAMED_MAX ? ", ..." : "");
-    if (what.n > 0 && !config->takeover_anyway)
+    if (u.acls && !config->access.has_authorizer)
+        rc = rw_err_set(l->err, RW_E_INVAL,
+                        "%s has %zu ACLs, and ACLs are not enforced without an authorizer: set "
+                        "authorizer.class.name=" RW_STANDARD_AUTHORIZER ". Nothing was changed",
+                        l->dir, u.acls);
+    else if (what.n > 0 && !config->takeover_anyway)
         rc = rw_err_set(
             l->err, RW_E_INVAL,
             "%s would lose protection or records here: %sso nothing was changed. To take "
