@@ -16,11 +16,11 @@ ARG SETUP=
 RUN DESTDIR=/out script/install --prefix=/usr --strip $SETUP
 
 FROM $BASE
-# openssl is for the health check with TLS, and netcat for the health checks that Compose files bring.
+# openssl is for the health check with TLS, netcat for the health checks that Compose files bring, and curl for the Helm chart's passwords.
 RUN apt-get update -q \
     && apt-get install -q -y --no-install-recommends ca-certificates libcurl4 libdeflate0 libhiredis0.14 liblz4-1 libmd0 libnghttp2-14 \
         libpcre2-8-0 libprotobuf-c1 libprotobuf32 libsnappy1v5 libssl3 libutf8proc2 libuv1 libyaml-0-2 libzstd1 \
-        netcat-openbsd openssl tzdata zlib1g \
+        curl netcat-openbsd openssl tzdata zlib1g \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --home-dir /var/lib/rollway --shell /usr/sbin/nologin rollway
 COPY deploy/image /usr/lib/rollway

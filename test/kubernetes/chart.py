@@ -3,6 +3,7 @@
 
 import base64
 import json
+import os
 import subprocess
 
 import yaml
@@ -22,13 +23,19 @@ SECURED = {
     "racksFromZones": True,
     "serviceMonitor": {"enabled": True},
 }
+OPEN = {"enabled": False}
 SMALL = {"rollway.shards": 1, "log.retention.ms": 604800000}
 
 
-def rendered(name, **values):
+def rendered_by_name(name, **values):
     done = helm("template", name, **values)
     same(0, done.returncode, done.stderr)
-    return {one["kind"]: one for one in yaml.safe_load_all(done.stdout) if one}
+    return {(one["kind"], one["metadata"]["name"]): one
+            for one in yaml.safe_load_all(done.stdout) if one}
+
+
+def rendered(name, **values):
+    return {kind: one for (kind, _), one in rendered_by_name(name, **values).items()}
 
 
 def begin():
@@ -57,6 +64,7 @@ def _():
     need("helm")
     one = rendered("a", **SECURED)
     same(one, rendered("a", **SECURED), "a second rendering")
+    same(helm("template", "a").stdout, helm("template", "a").stdout, "with generated passwords")
     claims = [rendered(n)["StatefulSet"]["spec"]["volumeClaimTemplates"][0] for n in "ab"]
     assert len({c["metadata"]["annotations"]["rollway/cluster-id"] for c in claims}) == 2
     for words, values in {
@@ -65,28 +73,83 @@ def _():
         "external.insecure": {"external": {"type": "NodePort"}},
         "external.host": {"external": {"type": "LoadBalancer", "insecure": True}},
         "set clusterId": {"kafkaControllers": {"servers": ["c:9094"]}},
-        "needs auth.secret": {"auth": {"allow": {"a": [["all"]]}}},
+        "generated password": {"kafkaControllers": {"servers": ["c:9094"]}, "clusterId": "A" * 22},
+        "needs auth.enabled": {"auth": {**OPEN, "allow": {"a": [["all"]]}}},
         "name and endpoint": {"bucket": {"name": "logs"}},
         "either claim or url": {"backup": {"schedule": "@daily"}},
         "needs bucket.endpoint": {"backup": {"schedule": "@daily", "url": "s3://b/p"}},
+        "need a passphrase": {"backup": {"schedule": "@daily", "claim": "c"}},
         "set by the chart": {"config": {"node.id": 1}},
     }.items():
         done = helm("template", "a", **values)
         assert done.returncode and words in done.stderr, (values, done.stderr)
 
 
+def make_credentials(k, release, status=0):
+    """Runs the hook with the permissions of its own account."""
+    name = release + "-credentials"
+    parts = rendered_by_name(release)
+    if not os.path.exists(name):
+        k.api("/api/v1/~/serviceaccounts", parts["ServiceAccount", name])
+        for kind in ("Role", "RoleBinding"):
+            k.api(f"/apis/rbac.authorization.k8s.io/v1/~/{kind.lower()}s", parts[kind, name])
+        k.api("/apis/batch/v1/~/jobs", parts["Job", name])
+    job = Pod(k, name, k.api("/apis/batch/v1/~/jobs/" + name)["spec"]["template"]["spec"])
+    token = k.api(f"/api/v1/~/serviceaccounts/{name}/token", {"spec": {}})["status"]["token"]
+    os.makedirs(account := name + "/var/run/secrets/kubernetes.io/serviceaccount", exist_ok=True)
+    write_file(account + "/token", token)
+    write_file(account + "/ca.crt", text_of("certificates/apiserver.crt"))
+    server = ("KUBERNETES_SERVICE_HOST=10.0.0.254", "KUBERNETES_SERVICE_PORT=443")
+    job.run(*server, *job.container["command"], status=status)
+
+
+@scenario("defaults: passwords are generated once, and never for nodes that run without them")
+def _():
+    k = begin()
+    one = {"config": SMALL, "replicas": 1, "voters": 1}
+    spawn(["socat", "TCP-LISTEN:443,bind=10.0.0.254,fork", "TCP:127.0.0.1:6443"], "socat.log")
+    k.install("old", auth=OPEN, **one)
+    refused = helm("upgrade", "old", **one)
+    assert refused.returncode and "auth.enabled=false" in refused.stderr, refused.stderr
+    make_credentials(k, "old", status=1)
+    k.install("old", auth=OPEN, **{**one, "replicas": 0})
+    make_credentials(k, "old")
+    k.install("old", **one)
+
+    make_credentials(k, "new")
+    passwords = k.files({"secret": {"secretName": "new-credentials"}})
+    others = k.files({"secret": {"secretName": "old-credentials"}})
+    same(6, len({*passwords.values(), *others.values()}), "different passwords")
+    k.install("new", **one)
+    make_credentials(k, "new")
+    same(passwords, k.files({"secret": {"secretName": "new-credentials"}}), "after an upgrade")
+    (pod,) = k.pods("new")
+    job = k.api("/apis/batch/v1/~/jobs", rendered_by_name("new", **one)["Job", "new-users"])
+    job = Pod(k, "new-users", job["spec"]["template"]["spec"])
+    k.stop()
+
+    start([pod])
+    job.run(*job.container["command"])
+    stranger = ["-u", "ROLLWAY_COMMAND_CONFIG", "rollway", "-b", pod.place.host + ":9092"]
+    job.run("env", *stranger, "topic", "list", status=3)
+    console = f"http://{pod.place.host}:9644{CONSOLE}CreateTopic"
+    login = "Basic " + base64.b64encode(b"admin:" + passwords["admin"].encode()).decode()
+    same(401, get(console, {"topic": "t"})[0], "without a login")
+    same(200, get(console, {"topic": "t"}, Authorization=login)[0], "as admin")
+
+
 @scenario("open: a fourth node, the console, and a pod that waits until it may stop")
 def _():
     k = begin()
-    k.install("logs", config=SMALL)
+    k.install("logs", config=SMALL, auth=OPEN)
     before = k.api("/apis/apps/v1/~/statefulsets/logs")["spec"]["template"]
-    k.install("logs", config=SMALL, replicas=4)
+    k.install("logs", config=SMALL, auth=OPEN, replicas=4)
     same(before, k.api("/apis/apps/v1/~/statefulsets/logs")["spec"]["template"], "the pods")
     pods = k.pods("logs")
-    refused = helm("upgrade", "logs", config=SMALL, replicas=5, voters=5)
+    refused = helm("upgrade", "logs", config=SMALL, auth=OPEN, replicas=5, voters=5)
     assert refused.returncode and "Forbidden" in refused.stderr, refused.stderr
     balancers = {"type": "LoadBalancer", "host": "k{node}.test", "insecure": True}
-    k.install("one", config=SMALL, replicas=1, voters=1, external=balancers)
+    k.install("one", config=SMALL, auth=OPEN, replicas=1, voters=1, external=balancers)
     (alone,) = k.pods("one")
     k.stop()
 
@@ -140,7 +203,7 @@ def _():
             "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
         "rollway.cold.credentials.profile": "${dir:/etc/rollway-bucket:profile}",
     }
-    k.install("cold", replicas=1, voters=1,
+    k.install("cold", auth=OPEN, replicas=1, voters=1,
               config={**SMALL, **provided, "rollway.cold.lag.ms": 100},
               bucket={"name": NAME, "endpoint": "http://10.0.0.254:9000", "secret": "keys"},
               backup=backup)
@@ -260,7 +323,8 @@ def _():
     k = begin()
     place = k.place("controller")
     servers = [place.host + ":9094"]
-    k.install("logs", config=SMALL, clusterId=cluster_id, kafkaControllers={"servers": servers})
+    k.install("logs", config=SMALL, auth=OPEN, clusterId=cluster_id,
+              kafkaControllers={"servers": servers})
     pods = k.pods("logs")
     k.stop()
     file = write_file("controller.properties", f"""process.roles=controller

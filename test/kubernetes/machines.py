@@ -72,6 +72,7 @@ class Kubernetes:
             "service-account-key-file": "accounts.key",
             "service-account-signing-key-file": "accounts.key",
             "service-cluster-ip-range": "10.96.0.0/24",
+            "authorization-mode": "RBAC",
             "disable-admission-plugins": "ServiceAccount",
         }
         command = ["kube-apiserver", *(f"--{key}={value}" for key, value in flags.items())]
@@ -127,9 +128,9 @@ class Pod:
         self.name, self.place = address.split(".")[0], kubernetes.place(address)
         (self.container,) = spec["containers"]
         root = os.path.abspath(self.name)
-        volumes = {volume["name"]: volume for volume in spec["volumes"]}
+        volumes = {volume["name"]: volume for volume in spec.get("volumes", [])}
         self._lay_out(root)
-        for mount in self.container["volumeMounts"]:
+        for mount in self.container.get("volumeMounts", []):
             os.makedirs(folder := root + mount["mountPath"], exist_ok=True)
             if mount["name"] not in volumes or {"emptyDir", "hostPath"} & {*volumes[mount["name"]]}:
                 os.chown(folder, 10001, 10001)

@@ -27,7 +27,10 @@ tls:
   secret: ""
 
 auth:
-  # A secret with a password under each user's name. It turns authentication and ACLs on, and must have the keys admin and node.
+  # Authentication and ACLs. With false and no secret, every pod that reaches the nodes may do everything.
+  enabled: true
+  # A secret with a password under each user's name. It must have the keys admin and node.
+  # The default is RELEASE-credentials, which is created with random passwords.
   secret: ""
   # For each user, the arguments of `rollway acl allow USER`, one list for each call:
   #   billing: [[consumer, --topic, orders, --group, billing]]

@@ -24,19 +24,18 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.serviceAccount.name | default (ternary .Release.Name "default" .Values.serviceAccount.create) }}
 {{- end }}
 
-{{- define "rollway.protocol" -}}
-{{ if .Values.auth.secret }}SASL_{{ end }}{{ if .Values.tls.secret }}SSL{{ else }}PLAINTEXT{{ end }}
+{{/* Empty: there is no authentication. */}}
+{{- define "rollway.usersSecret" -}}
+{{ if .Values.auth.secret }}{{ .Values.auth.secret }}{{ else if .Values.auth.enabled }}{{ .Release.Name }}-credentials{{ end }}
 {{- end }}
 
-{{/* What the nodes and the job that makes the users have in common: of the pod, and of its container. */}}
-{{- define "rollway.pod" -}}
+{{- define "rollway.protocol" -}}
+{{ if include "rollway.usersSecret" . }}SASL_{{ end }}{{ if .Values.tls.secret }}SSL{{ else }}PLAINTEXT{{ end }}
+{{- end }}
+
+{{- define "rollway.placement" -}}
 # Else a service would set ROLLWAY_PORT and the like, which are taken for settings.
 enableServiceLinks: false
-{{- if or .Values.serviceAccount.create .Values.serviceAccount.name }}
-serviceAccountName: {{ include "rollway.serviceAccountName" . | quote }}
-{{- end }}
-# The pods never ask Kubernetes. EKS mounts a token of its own for a role.
-automountServiceAccountToken: false
 securityContext: {{ toJson .Values.podSecurityContext }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
@@ -46,12 +45,22 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* What the nodes and the job that makes the users have in common: of the pod, and of its container. */}}
+{{- define "rollway.pod" -}}
+{{ include "rollway.placement" . }}
+{{- if or .Values.serviceAccount.create .Values.serviceAccount.name }}
+serviceAccountName: {{ include "rollway.serviceAccountName" . | quote }}
+{{- end }}
+# The pods never ask Kubernetes. EKS mounts a token of its own for a role.
+automountServiceAccountToken: false
 volumes:
   - {name: settings, configMap: {name: {{ .Release.Name }}}}
   {{- with .Values.tls.secret }}
   - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
   {{- end }}
-  {{- with .Values.auth.secret }}
+  {{- with include "rollway.usersSecret" . }}
   - {name: users, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
   {{- end }}
   {{- with .Values.bucket.secret }}
@@ -59,7 +68,7 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{- define "rollway.container" -}}
+{{- define "rollway.program" -}}
 image: {{ include "rollway.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
@@ -67,12 +76,16 @@ securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
+{{- end }}
+
+{{- define "rollway.container" -}}
+{{ include "rollway.program" . }}
 volumeMounts:
   - {name: settings, mountPath: /etc/rollway}
   {{- if .Values.tls.secret }}
   - {name: tls, mountPath: /etc/rollway-tls}
   {{- end }}
-  {{- if .Values.auth.secret }}
+  {{- if include "rollway.usersSecret" . }}
   - {name: users, mountPath: /etc/rollway-users}
   {{- end }}
 {{- end }}

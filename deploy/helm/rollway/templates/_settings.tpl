@@ -33,7 +33,7 @@ rollway.ssl.certificate.location=/etc/rollway-tls/tls.crt
 ssl.truststore.location=/etc/rollway-tls/ca.crt
 rollway.http.ssl=true
 {{- end }}
-{{- if .Values.auth.secret }}
+{{- if include "rollway.usersSecret" . }}
 {{ include "rollway.secrets" . }}
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:admin;User:node
@@ -53,6 +53,7 @@ rollway.http.metrics.open={{ .Values.serviceMonitor.enabled }}
 # kubectl port-forward arrives on loopback; other pods do not.
 rollway.http.search=local
 rollway.http.rpc=local
+rollway.http.anonymous=rpc
 {{- end }}
 {{- if .Values.bucket.name }}
 remote.log.storage.system.enable=true
@@ -80,7 +81,7 @@ security.protocol={{ include "rollway.protocol" . }}
 {{- if .Values.tls.secret }}
 ssl.truststore.location=/etc/rollway-tls/ca.crt
 {{- end }}
-{{- if .Values.auth.secret }}
+{{- if include "rollway.usersSecret" . }}
 {{ include "rollway.secrets" . }}
 sasl.mechanism=PLAIN
 sasl.username=node
@@ -95,7 +96,7 @@ security.protocol={{ include "rollway.protocol" . }}
 {{- if .Values.tls.secret }}
 ssl.truststore.location=/etc/rollway-tls/ca.crt
 {{- end }}
-{{- if .Values.auth.secret }}
+{{- if include "rollway.usersSecret" . }}
 {{ include "rollway.secrets" . }}
 sasl.mechanism=SCRAM-SHA-512
 sasl.username=collect

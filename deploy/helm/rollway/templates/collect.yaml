@@ -41,7 +41,7 @@ spec:
         {{- with .Values.tls.secret }}
         - {name: tls, secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
         {{- end }}
-        {{- with .Values.auth.secret }}
+        {{- with include "rollway.usersSecret" . }}
         - {name: users, secret: {secretName: {{ quote . }}, items: [{key: collect, path: collect}]}}
         {{- end }}
       containers:

@@ -13,4 +13,4 @@ data:
   collect.properties: |
     {{- include "rollway.collector" . | nindent 4 }}
   {{- end }}
-  {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "scripts/{start,before-stop}.sh").AsConfig | nindent 2 }}

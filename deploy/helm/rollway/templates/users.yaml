@@ -1,4 +1,4 @@
-{{- if and .Values.auth.secret .Values.replicas }}
+{{- if and (include "rollway.usersSecret" .) .Values.replicas }}
 apiVersion: batch/v1
 kind: Job
 metadata:
