@@ -163,7 +163,7 @@ def _():
     step("a pod waits while another is down")
     pods[1].process.kill()
     hook = pods[2].before_stop()
-    stays(lambda: hook.poll() is None, "the hook does not wait", 5)
+    stays(lambda: hook.poll() is None, "the hook does not wait", 15)
     pods[1].start()
     same(0, hook.wait(120), "the hook")
 
@@ -177,7 +177,7 @@ def _():
     step("the wait is ended by hand, and the hook tells what it was for")
     pods[1].process.kill()
     hook = pods[2].before_stop()
-    stays(lambda: hook.poll() is None, "the hook does not wait", 2)
+    stays(lambda: hook.poll() is None, "the hook does not wait", 13)
     pods[2].run("touch", "/dev/shm/stop-now")
     same(1, hook.wait(120), "the hook")
     assert "no: node 2 may not stop" in text_of("logs-2.log")
@@ -185,7 +185,9 @@ def _():
     step("a cluster of one")
     start([alone])
     alone.run("rollway", "produce", "t", stdin="hello\n")
-    same(0, alone.before_stop().wait(60), "the hook")
+    hook = alone.before_stop()
+    stays(lambda: hook.poll() is None, "clients get no time to reconnect", 8)
+    same(0, hook.wait(60), "the hook")
 
 
 @scenario("bucket: a node puts records there with the keys of a secret")

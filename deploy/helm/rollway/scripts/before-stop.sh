@@ -3,6 +3,12 @@
 
 ask() { rollway cluster may-stop "${POD_NAME##*-}" --wait --accept-unavoidable --timeout 20s "$@" 2>&1; }
 
+# Time for clients to find the node that an update has just replaced. Older Kubernetes ignores minReadySeconds for parallel pods.
+for _ in {1..10}; do
+    [[ -e /dev/shm/stop-now ]] || sleep 1
+done
+SECONDS=0
+
 while ((SECONDS < $1)) && [[ ! -e /dev/shm/stop-now ]]; do
     answer=$(ask)
     status=$?

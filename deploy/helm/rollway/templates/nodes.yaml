@@ -21,8 +21,6 @@ spec:
   replicas: {{ .Values.replicas }}
   # The first node alone never gets ready: a new cluster needs all of its voters.
   podManagementPolicy: Parallel
-  # Time for clients to find a node again before an update stops the next one.
-  minReadySeconds: 10
   selector:
     matchLabels: {{- include "rollway.selector" . | nindent 6 }}
   template:
@@ -36,7 +34,7 @@ spec:
     spec:
       {{- include "rollway.pod" . | nindent 6 }}
       # After the wait, the node hands over what it leads.
-      terminationGracePeriodSeconds: {{ add .Values.mayStopWaitSeconds 150 }}
+      terminationGracePeriodSeconds: {{ add .Values.mayStopWaitSeconds 160 }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
