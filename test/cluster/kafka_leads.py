@@ -124,7 +124,8 @@ def trimming(c, rpc):
     same(starts, {i: c.start_of("t", i) for i in ends}, "the leaders' starts")
     group = names_at(c, OURS, 1)[0]
     same([], errors(c[OURS].ask("OffsetCommit", 8, **commit(group, "t", dict.fromkeys(ends, 0)))))
-    until(lambda: rpc.GetGroup(group=group).group.lag == 2 * len(ends), "what is gone is counted")
+    until(lambda: rpc.GetGroup(group=group).group.lag == sum(ends.values()), "another lag")
+    same(starts, {o.partition: o.deleted for o in rpc.GetGroup(group=group).offsets}, "the deleted")
 
 
 def shipping(c, rpc):

@@ -94,8 +94,9 @@ def _():
     assert done.returncode and not done.stdout, done
     c[1].start()
     answered(c[2], "GET /subjects")
-    until(lambda: c[2].try_rollway(*command[:3], "-n", 2, stdin=b"").returncode == 0, "no decoding")
-    same(b"\0\0\0\0\2\2\n", c[2].rollway(*command, stdin=b""))
+    until(lambda: c[2].try_rollway(*command[:3], "-n", 2, stdin=b"").returncode == 7, "no decoding")
+    done = c[2].try_rollway(*command, stdin=b"")
+    same((7, b"\0\0\0\0\2\2\n"), (done.returncode, done.stdout))
 
 
 @scenario("a broker that fails to renew its metadata does not say that there are no schemas")

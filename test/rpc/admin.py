@@ -134,7 +134,7 @@ def _():
         fails("OUT_OF_RANGE", "not to 6", c.ResetOffsets, group="g", topic="t", to={"offset": 6})
         c.TrimTopic(topic="t", before={"offset": 2})
         (o,) = c.GetGroup(group="g").offsets
-        same((1, 5, 3, 4), (o.committed, o.end, o.lag, o.lag_ms // 600000))
+        same((1, 5, 4, 4), (o.committed, o.end, o.lag, o.lag_ms // 600000))
 
         joined = kafka.ask("JoinGroup", 3, **join("classic", metadata=subscription("t")))
         me = joined["member_id"]
@@ -152,7 +152,7 @@ def _():
             ],
         )
         same(
-            [("classic", "Stable", 1, ["t"], None), ("g", "Empty", 0, ["t"], 3)],
+            [("classic", "Stable", 1, ["t"], None), ("g", "Empty", 0, ["t"], 4)],
             [
                 (g.name, g.state, g.members, list(g.topics), g.lag if g.HasField("lag") else None)
                 for g in c.ListGroups().groups
