@@ -521,6 +521,7 @@ static const struct rw_option options[] = {
     {"num", 'n', RW_OPT_INT, "N", "replay at most N dead letters", NULL},
     {"dry-run", 0, RW_OPT_FLAG, NULL, "print each record's destination without sending it", NULL},
     {"again", 0, RW_OPT_FLAG, NULL, "include dead letters that were already replayed", NULL},
+    {"new-time", 0, RW_OPT_FLAG, NULL, "no effect: old records always get the current time", NULL},
     {"remove", 0, RW_OPT_FLAG, NULL,
      "afterwards, delete the dead letters before the first one that was not replayed", NULL},
     {"progress", 0, RW_OPT_STRING, "FILE", "the file that stores replay progress", "file"},
