@@ -15,6 +15,7 @@ from kit import spawn, text_of, write_file
 from kit.bucket import NAME, Bucket, refusal
 from kit.group_requests import commit
 from kit.kwire import batch
+from kit.logins import AUTHORIZER
 from kit.requests import DELETE, OF_TOPIC
 from kit.secured import Secured
 from kit.txn_requests import Producer
@@ -199,7 +200,8 @@ def _():
     with tarfile.open(OLD_BACKUP) as archive:
         archive.extractall()
     rollway("log", "restore", "backup", here("whole"))
-    whole = Broker("log.retention.check.interval.ms=1d", data=here("whole"))
+    whole = Broker("log.retention.check.interval.ms=1d", AUTHORIZER, "super.users=User:ANONYMOUS",
+                   data=here("whole"))
     new = Broker("log.retention.check.interval.ms=1d", *FEW)
     assert "gets retention.ms=-1" in restore(new, "--no-acls")
     same(seen(whole, "orders"), seen(new, "orders"))

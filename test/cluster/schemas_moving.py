@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 from kit import Broker, Cluster, here, main, same, scenario, step, until
 from kit.bucket import Bucket, refusal
 from kit.certificates import Certificate, write
+from kit.logins import AUTHORIZER
 from kit.process import scopes
 from kit.schemas import MARK, TOPIC, answered, ask, record, register
 from kit.secured import Secured, basic
@@ -288,7 +289,7 @@ def _():
     new = broker()
     new.rollway("cluster", "restore", here("limited"), "-y", "--no-acls")
     b.rollway("log", "restore", here("limited"), here("node"))
-    for restored in new, Broker(data=here("node")):
+    for restored in new, Broker(AUTHORIZER, "super.users=User:ANONYMOUS", data=here("node")):
         same(b.rollway("schema", "show", "t-value"), restored.rollway("schema", "show", "t-value"))
     register(b, "hidden", record("b"), basic("admin"))
     b.write("t", [framed(1), framed(99)])
