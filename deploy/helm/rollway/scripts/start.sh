@@ -37,4 +37,4 @@ if [[ -d /etc/rollway-users ]]; then
 fi
 
 export ROLLWAY_NODE_ID=$node ROLLWAY_PROCESS_ROLES=$roles ROLLWAY_LISTENERS=$listeners ROLLWAY_ADVERTISED_LISTENERS=$advertised
-exec rollway server --config /etc/rollway/server.properties --strict
+exec rollway server --config /etc/rollway/server.properties
