@@ -575,8 +575,11 @@ int rw_cluster_get_topic(struct rw_cluster *c, const char *name, bool auto_creat
             if (missing) {
                 rw_client_fail(err, RW_E_NOT_FOUND, "there is no topic \"%s\"", name);
                 rw_client_hint(
-                    err, "rollway topic list shows the topics, rollway topic create %s creates it",
-                    name);
+                    err,
+                    "rollway topic list shows the topics, rollway topic create %s creates it%s",
+                    name,
+                    auto_create ? "; if a deleted topic of this name had masks, give them again"
+                                : "");
                 err->kafka = t->error;
             }
             return err ? err->code : RW_E_NOT_FOUND;

@@ -211,11 +211,12 @@ static int refuse_zookeeper_cluster(const struct rw_config *c, struct rw_err *re
         strcmp(rw_config_text(c, "offsets.topic.replication.factor"), "1") == 0 &&
         (!rw_config_is_set(c, "default.replication.factor") || b->default_replication_factor == 1))
         return RW_OK;
-    return rw_err_set(ret_err, RW_E_INVAL,
-                      "these settings are for several brokers, which cannot find each other by "
-                      "zookeeper.connect. For a cluster, set process.roles and "
-                      "controller.quorum.voters on each; for a single broker, remove "
-                      "zookeeper.connect");
+    return rw_err_set(
+        ret_err, RW_E_INVAL,
+        "these settings may be meant for several brokers, which cannot find each other by "
+        "zookeeper.connect. For a cluster, set process.roles and "
+        "controller.quorum.voters on each; for a single broker, remove "
+        "zookeeper.connect");
 }
 
 int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)

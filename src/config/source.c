@@ -182,7 +182,7 @@ static int assign_variable(struct rw_config *c, const char *variable, const char
         return rw_config_assign(c, rw_str(name), value, origin, ret_err);
     if (!origin)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    if (starts_with(prefix, "KAFKA_CFG_") || (is_ours && starts_with(plain, "listener.name.")))
+    if (starts_with(prefix, "KAFKA_CFG_") || (is_ours && starts_with(plain, "listener")))
         return rw_config_judge_unknown(c, rw_str(name), origin, ret_err);
     return rw_config_judge_variable(c, rw_str(name), rw_str(is_ours ? own : name), origin, ret_err);
 }

@@ -2,6 +2,7 @@
  * Keys that the table lacks. A misspelled key is an error, because the default would apply in place
  * of the value that was meant. A key of another program is a warning, as in Apache Kafka.
  */
+#include <stdio.h>
 #include "base/assert.h"
 #include "base/edit_distance.h"
 #include "base/text.h"
@@ -50,7 +51,21 @@ static bool is_other_programs(struct rw_str name)
 static bool may_be_plugins(struct rw_str name)
 {
     return name.n > 0 && memchr(name.p, '.', (size_t)name.n) && !rw_text_begins(name, "rollway.") &&
-           !rw_text_begins(name, "listener.name.");
+           !rw_text_begins(name, "listener");
+}
+
+/* The key whose last word was left out, as in auto.create.topics. NULL: there is none. */
+static const char *complete_key(struct rw_str name)
+{
+    static const char *const endings[] = {"enable", "name", "ms"};
+    char whole[128];
+    for (size_t i = 0; i < RW_COUNT(endings) && name.n > 0; i++) {
+        (void)snprintf(whole, sizeof(whole), "%.*s.%s", name.n, name.p, endings[i]);
+        const struct rw_config_key *key = rw_config_find(RW_SCOPE_BROKER, rw_str(whole));
+        if (key && !(key->flags & RW_CONFIG_COMPAT))
+            return key->name;
+    }
+    return NULL;
 }
 
 static int report(struct rw_config *c, struct rw_str name, const char *near, const char *origin,
@@ -75,7 +90,8 @@ int rw_config_judge_unknown(struct rw_config *c, struct rw_str name, const char 
 {
     if (is_foreign(name))
         return rw_config_note_idle(c, name, NULL, origin);
-    const char *near = rw_config_nearest(RW_SCOPE_BROKER, name);
+    const char *near = complete_key(name);
+    near = near ? near : rw_config_nearest(RW_SCOPE_BROKER, name);
     const bool is_mistake = (near || !may_be_plugins(name)) && !is_other_programs(name);
     return report(c, name, near, origin, is_mistake, ret_err);
 }
@@ -96,6 +112,8 @@ int rw_config_judge_variable(struct rw_config *c, struct rw_str name, struct rw_
     const char *near = rw_config_nearest(RW_SCOPE_BROKER, own_name);
     if (is_slip(own_name, near))
         return report(c, own_name, near, origin, true, ret_err);
+    if ((near = complete_key(name)) != NULL)
+        return report(c, name, near, origin, true, ret_err);
     if (!(near = rw_config_nearest(RW_SCOPE_BROKER, name)))
         return RW_OK;
     if (is_foreign(name))

@@ -953,9 +953,9 @@ def lead_without_the_first_segment(c, looks_deleted=False):
     start(c, c[3])
     c.settled("t")
     c[2].stop()  # or node 3 would hand over to one of the others
-    c.configure("t", min_insync_replicas=1)
     c[1].stop()
     until(lambda: c.partitions("t")[0].leader == 3, "node 3 does not lead")
+    c.configure("t", min_insync_replicas=1)
 
 
 @scenario("followers keep the first segment that their leader has lost without a trace")

@@ -6,23 +6,31 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/typed_time.h"
+#include "cli/times.h"
 #include "cli/backup/pins.h"
 #include "cli/backup/verify.h"
 
 int rw_keep_rule_read(struct rw_cli *cli, struct rw_keep_rule *ret_rule)
 {
-    static const char *const names[] = {"keep-last", "keep-within", "keep-daily", "keep-weekly",
-                                        "keep-monthly"};
-    int64_t v[RW_COUNT(names)];
+    static const char *const names[] = {"keep-last", "keep-daily", "keep-weekly", "keep-monthly"};
+    int64_t v[RW_COUNT(names)], within_ms = 0;
     for (size_t i = 0; i < RW_COUNT(names); i++) {
         v[i] = rw_cli_int(cli, names[i], 0);
         if (rw_cli_has(cli, names[i]) && v[i] <= 0)
             return rw_cli_usage(cli, "--%s must be above 0", names[i]);
     }
-    *ret_rule = (struct rw_keep_rule){v[0], v[1], v[2], v[3], v[4]};
     const char *span = rw_cli_string(cli, "keep-within", NULL);
-    if (span &&
-        rw_typed_span(rw_str(span), RW_SPAN_TO_KEEP, &ret_rule->within_ms) != RW_TYPED_CLEAR) {
+    const enum rw_typed reading =
+        span ? rw_typed_span(rw_str(span), RW_SPAN_TO_KEEP, &within_ms) : RW_TYPED_CLEAR;
+    if (reading == RW_TYPED_UNREADABLE)
+        return rw_cli_usage(cli, "--keep-within needs a duration, not \"%s\"", span);
+    if (span && within_ms <= 0)
+        return rw_cli_usage(cli, "--keep-within must be above 0");
+    *ret_rule = (struct rw_keep_rule){v[0], within_ms, v[1], v[2], v[3]};
+    /* An error would stop a scheduled backup. */
+    if (reading != RW_TYPED_CLEAR) {
+        if (strchr(span, 'M'))
+            rw_cli_warn_of_months("keep-within", span);
         fprintf(stderr,
                 "warning: --keep-within %s is ambiguous, so every generation is kept; write days "
                 "as 30d, and minutes as 30min\n",

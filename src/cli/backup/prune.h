@@ -6,7 +6,7 @@
 
 #define RW_OPTIONS_OF_KEEPING                                                                      \
     {"keep-last", 0, RW_OPT_INT, "N", "keep the N newest generations", NULL},                      \
-        {"keep-within", 0, RW_OPT_DURATION, "TIME", "keep all within TIME of the newest", NULL},   \
+        {"keep-within", 0, RW_OPT_STRING, "TIME", "keep all within TIME of the newest", NULL},     \
         {"keep-daily", 0, RW_OPT_INT, "N", "keep the last generation of each of N days", NULL},    \
         {"keep-weekly", 0, RW_OPT_INT, "N", "keep the last generation of each of N weeks", NULL},  \
     {                                                                                              \

@@ -188,6 +188,7 @@ static void test_unknown_keys(void **state)
     assert_non_null(strstr(err.text, "did you mean 'log.retention.hours'?"));
     assert_int_equal(load(c, "retention.ms=3\n", &err), RW_E_INVAL);
     assert_non_null(strstr(err.text, "did you mean 'log.retention.ms'?"));
+    assert_int_equal(load(c, "auto.create.topics=false\n", &err), RW_E_INVAL);
     assert_int_equal(load(c, "xyzzy=1\n", &err), RW_E_INVAL);
     assert_null(strstr(err.text, "did you mean"));
     assert_int_equal(load(c, "fetch.min.bytes=1\nacks=all\nmy.plugin.color=red\n", &err), RW_OK);
@@ -198,6 +199,7 @@ static void test_unknown_keys(void **state)
     } variables[] = {{"KAFKA_LOG_RETENTION_HOUR=1", RW_E_INVAL},
                      {"KAFKA_LOG_RETENTION_DAYS=1", RW_E_INVAL},
                      {"KAFKA_LOG_DIRZ=x", RW_E_INVAL},
+                     {"KAFKA_AUTHORIZER_CLASS=x", RW_E_INVAL},
                      {"KAFKA_CFG_NUM_PARTITS=1", RW_E_INVAL},
                      {"ROLLWAY_HTTP_SEARCH_TOKN=x", RW_E_INVAL},
                      {"KAFKA_BROKER_URL=x", RW_OK},
@@ -371,7 +373,7 @@ static void test_files_as_people_write_them(void **state)
     expect_warning("group.max.session.timeout.ms=6000", NULL);
     expect_warning("group.max.session.timeout.ms=5999", "no classic consumer can join");
     expect_warning("group.consumer.session.timeout.ms=5000", "expire between heartbeats");
-    expect_warning("default.replication.factor=3", "one broker");
+    expect_warning("default.replication.factor=3", NULL);
     expect_warning("log.dirs=\"/data\"", "literally \"/data\"");
     expect_warning("log.dirs=/data # SSD", "literally /data # SSD");
 }
