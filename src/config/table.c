@@ -522,8 +522,8 @@ static const struct rw_config_key table[] = {
     {"min.insync.replicas", RW_SCOPE_BROKER, RW_CONFIG_INT, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC,
      .fallback = "1", RANGE(1, INT32_MAX),
-     .doc = "Default of the topic key of that name. If unset, it is 2 for topics with three or more "
-            "replicas."},
+     .doc = "Default of the topic key of that name. If unset, it is 2 for topics with three or "
+            "more replicas."},
     {"unclean.leader.election.enable", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, RW_ABOUT_CLUSTER,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "false",
      .doc = "Default of the topic key of that name."},

@@ -17,7 +17,7 @@ const struct rw_meta_deleted *rw_meta_deleted(const struct rw_meta *meta, struct
     return NULL;
 }
 
-static void forget(struct rw_meta *meta, size_t i)
+static void forget_name(struct rw_meta *meta, size_t i)
 {
     rw_free(meta->deleted[i].name);
     meta->n_deleted--;
@@ -34,10 +34,10 @@ static void forget_oldest(struct rw_meta *meta)
             oldest = i;
         }
     if (n > RW_DELETED_KEPT)
-        forget(meta, oldest);
+        forget_name(meta, oldest);
 }
 
-static int add(struct rw_meta *meta, struct rw_str name, struct rw_meta_deleted d)
+static int remember_name(struct rw_meta *meta, struct rw_str name, struct rw_meta_deleted d)
 {
     struct rw_meta_deleted *grown =
         rw_array_grow(meta->deleted, meta->n_deleted, &meta->cap_deleted, sizeof(*grown));
@@ -50,7 +50,7 @@ static int add(struct rw_meta *meta, struct rw_str name, struct rw_meta_deleted 
     const struct rw_meta_deleted *earlier = rw_meta_deleted(meta, name);
     if (earlier) {
         d.first_epoch = (int32_t)rw_max(d.first_epoch, earlier->first_epoch);
-        forget(meta, (size_t)(earlier - meta->deleted));
+        forget_name(meta, (size_t)(earlier - meta->deleted));
     }
     meta->deleted[meta->n_deleted++] = d;
     forget_oldest(meta);
@@ -67,7 +67,7 @@ int rw_deleted_note(struct rw_meta *meta, const struct rw_meta_topic *t)
                                       .first_epoch = last < INT32_MAX / 2 ? (int32_t)last + 1 : 0,
                                       .had_masks =
                                           rw_topic_has_guard(t, &rw_guards[RW_GUARD_MASKS])};
-    return t->n_partitions ? add(meta, rw_str(t->name), d) : RW_OK;
+    return t->n_partitions ? remember_name(meta, rw_str(t->name), d) : RW_OK;
 }
 
 int rw_deleted_apply(struct rw_meta *meta, struct rw_uuid id, struct rw_str value)
@@ -79,7 +79,7 @@ int rw_deleted_apply(struct rw_meta *meta, struct rw_uuid id, struct rw_str valu
     const bool had_masks = rw_str_is(rw_text_cut(&value, ','), "1");
     const struct rw_meta_deleted d = {
         .id = id, .first_epoch = (int32_t)epoch, .had_masks = had_masks};
-    return value.n > 0 ? add(meta, value, d) : RW_OK;
+    return value.n > 0 ? remember_name(meta, value, d) : RW_OK;
 }
 
 int rw_deleted_snapshot(const struct rw_meta *meta, struct rw_meta_records *list)

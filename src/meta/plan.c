@@ -127,9 +127,9 @@ static int64_t default_in_sync_min(const struct rw_plan *p, int32_t id)
             rw_units_parse_int(value_in(set[i]->configs, set[i]->n_configs, IN_SYNC_MIN), &least))
             return least;
     least = b ? rw_meta_highest_level(b, RW_IN_SYNC_MIN_FEATURE) : -1;
-    return least > 0    ? least
-           : least == 0 ? rw_topic_default_min_isr(p->topic)
-                        : p->policy->in_sync_min;
+    if (least == 0)
+        return rw_topic_default_min_isr(p->topic);
+    return least > 0 ? least : p->policy->in_sync_min;
 }
 
 /* As rw_part_in_sync_min() at the leader; without one, the highest that a replica would have.

@@ -197,7 +197,7 @@ def _():
         "rollway.http.ingest=on",
         "rollway.http.search.token=token-secret",
         "sasl.oauthbearer.token.endpoint.url=https://ann:url-secret@login.invalid/a?key=b-secret",
-        "stray-line-secret=x",
+        "stray.line-secret=x",
         clustered=True,
     )
     b.create("t")
