@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include "admin/restoring.h"
 #include "base/order.h"
 #include "base/text.h"
 #include "config/ownership.h"
@@ -36,6 +37,20 @@ static int64_t time_of_restore(const struct rw_meta *meta, int64_t ms)
     return ms;
 }
 
+/* Otherwise the first retention check would delete the records of an old backup. */
+static int restart_retention(const struct rw_meta *meta, int64_t ms, struct rw_meta_records *list)
+{
+    const char *value = rw_arena_printf(list->arena, "%" PRId64, ms);
+    const struct rw_meta_topic *t;
+    int rc = value ? RW_OK : RW_E_NOMEM;
+    for (size_t at = 0; !rc && (t = rw_map_next(&meta->by_id, &at));) {
+        const struct rw_meta_resource topic = {RESOURCE_TOPIC, rw_str(t->name), t->id};
+        if (!rw_text_begins(topic.name, "__"))
+            rc = rw_meta_add_config(list, &topic, RW_STR_LIT(RW_RESTORE_TIME_KEY), rw_str(value));
+    }
+    return rc;
+}
+
 /* Without a tiered topic there is nothing to take over, and topics that it makes are its own. */
 int rw_restored_add_records(const struct rw_meta *meta, int64_t now_ms,
                             struct rw_meta_records *list, bool *ret_is_copy)
@@ -48,6 +63,8 @@ int rw_restored_add_records(const struct rw_meta *meta, int64_t now_ms,
     int rc = add_time(list, RW_RESTORED_KEY, ms);
     if (!rc && !is_copy)
         rc = add_time(list, RW_TAKEN_OVER_KEY, ms);
+    if (!rc)
+        rc = restart_retention(meta, now_ms, list);
     if (!rc)
         *ret_is_copy = is_copy;
     return rc;

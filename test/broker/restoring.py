@@ -257,13 +257,15 @@ def _():
     old, often = Broker("log.initial.task.delay.ms=3600000"), "log.retention.check.interval.ms=20"
     write_expired(old, "t")
     old.rollway("cluster", "backup", "backup")
-    new, rebuilt = Broker(often), Broker(often)
+    rollway("log", "backup", old.data, "node")
+    new, rebuilt, copied = Broker(often), Broker(often), Broker(often)
     restore(new)
-    rebuilt.stop()
-    rebuilt.wipe()
-    rollway("log", "restore", "backup", rebuilt.data)
-    rebuilt.start()
-    for b in new, rebuilt:
+    for b, backup in (rebuilt, "backup"), (copied, "node"):
+        b.stop()
+        b.wipe()
+        rollway("log", "restore", backup, b.data)
+        b.start()
+    for b in new, rebuilt, copied:
         has_checked_retention(b)
         same((["old"], "3600000"), (values(b.read("t")), b.configs("t")["retention.ms"]))
     new.configure("t", rollway_restore_time_ms=1000)

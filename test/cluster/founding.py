@@ -12,6 +12,7 @@ from kit import options, spawn, until, values
 from kit.health import is_missed
 from kit.kwire import crc32c
 from kit.relay import Relay
+from kit.requests import OF_TOPIC
 
 RECORDS = numbered("r", 20)
 
@@ -231,6 +232,8 @@ def _():
     c.settled("t")
     same(wanted, c.read("t"))
     assert producer_id() > used + 1000
+    key = "rollway.restore.time.ms"
+    assert int(c[1].describe(OF_TOPIC, "t", [key])[1][key]["value"]) > 0, "retention is not restarted"
 
 
 @scenario("a log that has another batch at the same offset and epoch is found")

@@ -1,7 +1,6 @@
 /* See restore_metadata.h. */
 #include "cli/backup/restore_metadata.h"
 
-#include <inttypes.h>
 #include "base/text.h"
 #include "config/inherited.h"
 #include "meta/replay.h"
@@ -40,19 +39,6 @@ static int add_to_topic(const struct rw_meta_topic *t, const struct rw_backup *m
     return rc || all.n == 0 ? rc : rw_meta_add_config(list, &of, RW_STR_LIT(RW_INHERITED_KEY), all);
 }
 
-static int restart_retention(const struct rw_meta *meta, struct rw_meta_records *list)
-{
-    const char *now = rw_arena_printf(list->arena, "%" PRId64, rw_wall_ms(rw_os_env()->clock));
-    const struct rw_meta_topic *t;
-    int rc = RW_OK;
-    for (size_t at = 0; !rc && (t = rw_map_next(&meta->by_id, &at));) {
-        const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(t->name), t->id};
-        if (!rw_text_begins(of.name, "__"))
-            rc = rw_meta_add_config(list, &of, RW_STR_LIT(RW_RESTORE_TIME_KEY), rw_str(now));
-    }
-    return rc;
-}
-
 static int add_inherited(struct rw_cli *cli, const struct rw_meta *meta,
                          const struct rw_backup *manifest, struct rw_meta_records *list)
 {
@@ -82,7 +68,6 @@ int rw_restore_add_to_metadata(struct rw_cli *cli, const char *data_dir,
     int rc = rw_metalog_open(&m, rw_os_env(), data_dir, (struct rw_log_open_args){0}, &batches);
     rc = rc ? rc : rw_meta_replay_batches(&meta, rw_slice(batches.p, batches.n), NULL);
     rc = rc ? rc : add_inherited(cli, &meta, manifest, list);
-    rc = rc ? rc : restart_retention(&meta, list);
     for (size_t at = 0; !rc && at < list->n; at += RECORDS_PER_BATCH) {
         const size_t n = list->n - at < RECORDS_PER_BATCH ? list->n - at : RECORDS_PER_BATCH;
         rc = rw_metalog_append(&m, &(struct rw_meta_records){.items = list->items + at, .n = n},
