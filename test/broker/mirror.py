@@ -15,6 +15,7 @@ import types
 from kit import Broker, errors, free_port, main, numbered, same, scenario, text_of, until, values
 from kit.bucket import Bucket
 from kit.checks import PATIENCE
+from kit.cluster import Cluster
 from kit.group_requests import commit, enter
 from kit.logins import PLAIN_MODULE
 from kit.mirror import Mirror, abort_a_record
@@ -272,6 +273,41 @@ def _():
     old.delete_records("t", 0, 7)
     is_stopped(mirror, "may have been truncated")
     same(numbered("a", 5), values(new.read("t")))
+
+
+@scenario("a gap after one clean election is skipped, but not one after a forced election")
+def _():
+    def pauses_at_current_epoch():
+        key, epoch = "rollway.restore.epochs", str(old.settled("t")[0].epoch)
+        mirror.until(lambda: new.describe(OF_TOPIC, "t", [key])[1][key]["value"] == epoch,
+                     "the epoch is not stored")
+        mirror.stop()
+
+    def overtakes_the_mirror(node):
+        old.write("t", numbered("b", 5))
+        node.delete_records("t", 0, old.end("t") - 1)
+        mirror.start()
+
+    old, new = Cluster(size=2), Broker(*FEW, http=True)
+    old.create("t", [(1, 2)], min_insync_replicas=1)
+    old.reassign("t", {0: [2, 1]})
+    old.write("t", ["a"])
+    mirror = caught_up(old, new, "--replicas", "1")
+    pauses_at_current_epoch()
+    same({0: "NONE"}, old.elect("t", [0]))
+    overtakes_the_mirror(old[2])
+    mirror.reaches("t", 6)
+    old[1].stop()
+    old.write("t", ["lost"])
+    mirror.reaches("t", 7)
+    pauses_at_current_epoch()
+    old[2].kill()
+    old[1].start()
+    until(lambda: old.elect("t", [0], unclean=True)[0] == "NONE", "no election is forced")
+    overtakes_the_mirror(old[1])
+    mirror.says("may have been truncated")
+    mirror.stop()
+    same("lost", values(new.read("t"))[-1])
 
 
 @scenario("retention that overtakes the mirror leaves a gap, which mirror and promote report")

@@ -152,13 +152,15 @@ static int record_gap(struct rw_lane *l, struct rw_copy *c)
 }
 
 /* A log loses committed records only when its leader epoch changes. Once the source has deleted
- * the offsets in question, its epochs no longer show whether it has. */
+ * the offsets in question, its epochs no longer show whether it has. One step is safe with replicas
+ * and clean elections: a forced election takes two, since the partition first loses its leader. */
 static bool may_be_truncated(const struct rw_lane *l, const struct rw_copy *c)
 {
     rw_lanes_lock(l->shared);
-    const bool is_known = c->progress.epoch >= 0 || c->stored_epoch >= 0;
-    const bool result = c->can_lose_records && is_known && c->from_epoch != c->progress.epoch &&
-                        c->from_epoch != c->stored_epoch;
+    const int64_t matched = rw_max(c->progress.epoch, c->stored_epoch);
+    const bool is_same = c->from_epoch == c->progress.epoch || c->from_epoch == c->stored_epoch;
+    const bool result =
+        matched >= 0 && !is_same && (c->can_lose_records || c->from_epoch != matched + 1);
     rw_lanes_unlock(l->shared);
     return result;
 }
