@@ -397,6 +397,9 @@ END
     [ "$status" -eq 0 ]
     [[ "$output" == *"line 2 is skipped"*"3 read, 2 written, 0 filtered out, 0 to the dead letters, 1 skipped"* ]]
     [ "$(cat skipped.log)" = $'before\nafter' ]
+    run "$R" pipe - --on-error pass --to-file passed.log < <(long)
+    [ "$status" -eq 7 ]
+    [[ "$output" == *"line 2 is skipped"* ]]
     head -c 67108864 /dev/zero | tr '\0' x >exactly
     "$R" pipe - --to-file exactly.log <exactly
     cmp <(cat exactly; echo) exactly.log
