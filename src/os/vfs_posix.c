@@ -8,6 +8,8 @@
  *   the lost pages clean and would report success (https://lwn.net/Articles/752063/).
  * - A lock belongs to the open file description (F_OFD_SETLK), so two handles of one process
  *   exclude each other, and so does another program that takes a classic POSIX lock on the file.
+ * - The file ".lock" stands for its directory, which is locked with it (flock). So deleting the
+ *   file admits no second owner. The file's own lock is for Kafka, and for other hosts under NFS.
  *
  * Not here: buffering, asynchronous I/O.
  */
@@ -38,6 +40,7 @@ struct posix_file {
     struct rw_file file; /* first: the interface */
     int fd;
     bool locked;
+    int locked_dir;         /* of ".lock"; else -1 */
     atomic_int sync_failed; /* errno of the failed sync, 0 when none */
     char path[];
 };
@@ -73,6 +76,7 @@ static int vfs_open(struct rw_vfs *v, const char *path, unsigned flags, struct r
     p->file = (struct rw_file){.ops = v->ops, .vfs = v};
     p->fd = fd;
     p->locked = false;
+    p->locked_dir = -1;
     atomic_init(&p->sync_failed, 0);
     memcpy(p->path, path, n);
     *ret_file = &p->file;
@@ -92,14 +96,24 @@ static int set_lock(int fd, short type)
     return r;
 }
 
+/* Closing is not enough: a child that was forked meanwhile shares the locks and would keep them. */
+static void unlock(struct posix_file *p)
+{
+    if (p->locked_dir >= 0) {
+        flock(p->locked_dir, LOCK_UN);
+        close(p->locked_dir);
+    }
+    if (p->locked)
+        set_lock(p->fd, F_UNLCK);
+    p->locked_dir = -1;
+    p->locked = false;
+}
+
 /* Linux releases the descriptor whatever close() returns, and local file systems report write
  * errors at fsync, not here: there is nothing to do about its result. */
 static void file_close(struct rw_file *f)
 {
-    /* Closing is not enough: a child that was forked meanwhile shares the lock and would keep
-     * it. */
-    if (posix_file_of(f)->locked)
-        set_lock(posix_file_of(f)->fd, F_UNLCK);
+    unlock(posix_file_of(f));
     rw_os_background_closing(posix_file_of(f)->fd);
     close(posix_file_of(f)->fd);
     rw_free(posix_file_of(f));
@@ -108,7 +122,9 @@ static void file_close(struct rw_file *f)
 void rw_os_file_drop_inherited(struct rw_file *f)
 {
     close(posix_file_of(f)->fd);
-    posix_file_of(f)->fd = -1;
+    if (posix_file_of(f)->locked_dir >= 0)
+        close(posix_file_of(f)->locked_dir);
+    posix_file_of(f)->fd = posix_file_of(f)->locked_dir = -1;
     posix_file_of(f)->locked = false;
 }
 
@@ -276,15 +292,29 @@ static int file_size(struct rw_file *f, uint64_t *ret_size)
     return RW_OK;
 }
 
+/* 0, or -1 and errno. */
+static int lock_directory_of(struct posix_file *p)
+{
+    char dir[PATH_MAX];
+    const char *name = strrchr(p->path, '/');
+    if (p->locked_dir >= 0 || !name || strcmp(name, "/.lock") != 0)
+        return 0;
+    snprintf(dir, sizeof(dir), "%.*s", (int)(name + 1 - p->path), p->path);
+    p->locked_dir = rw_os_fd_apart(open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    return p->locked_dir < 0 ? -1 : flock(p->locked_dir, LOCK_EX | LOCK_NB);
+}
+
 static int file_lock(struct rw_file *f)
 {
-    int r = set_lock(posix_file_of(f)->fd, F_WRLCK);
-    posix_file_of(f)->locked = r == 0;
-    if (r < 0 && (errno == EAGAIN || errno == EACCES)) {
-        (void)rw_os_fail(errno, "lock", posix_file_of(f)->path);
-        return RW_E_LOCKED;
-    }
-    return r < 0 ? fail_file(posix_file_of(f), "lock") : RW_OK;
+    struct posix_file *p = posix_file_of(f);
+    p->locked = set_lock(p->fd, F_WRLCK) == 0;
+    const bool is_taken = !p->locked && errno == EACCES;
+    if (p->locked && lock_directory_of(p) == 0)
+        return RW_OK;
+    const int error = errno;
+    unlock(p);
+    const int rc = rw_os_fail(error, "lock", p->path);
+    return is_taken || error == EAGAIN ? RW_E_LOCKED : rc;
 }
 
 static void file_advise(struct rw_file *f, uint64_t at, uint64_t n, bool will_need)
