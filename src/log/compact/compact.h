@@ -39,6 +39,7 @@ struct rw_compaction_args {
     /* By how much the clock may be wrong: that takes no tombstone and no producer away early. */
     int64_t clock_ahead_ms, clock_behind_ms;
     bool keeps_epochs; /* there are other replicas: each leader epoch still begins where it did */
+    bool keeps_keyless;
     size_t map_bytes;
     double map_load_factor;
     size_t io_bytes; /* size of reads and of writes */

@@ -3,7 +3,8 @@
  *
  *   anything above the map             stays as it is
  *   record whose key has a later one   goes
- *   record without a key, or aborted   goes
+ *   record that was aborted            goes
+ *   record without a key               goes, as in Kafka, unless the pass keeps such records
  *   tombstone                          gets a delete horizon; goes in a pass after that time
  *   marker                             the same, once no batch of its transaction is left
  *   last batch of a live producer      its header stays: it holds epoch and sequence
@@ -129,7 +130,7 @@ static bool record_stays(struct rw_compact_filter *f, const struct rw_batch *b,
     if (r->offset >= f->map.below)
         return true;
     if (!r->key.p)
-        return false;
+        return f->map.keeps_keyless;
     if (!r->value.p && is_expired(f, b)) {
         f->dropped_below = r->offset + 1;
         return false;
@@ -151,7 +152,7 @@ static int judge_data(struct rw_compact_filter *f, const struct rw_batch *b, str
         f->stays.p[i] = stays;
         v->records += stays;
         /* The clock of a tombstone starts when the older values of its key are gone. */
-        v->needs_horizon |= stays && !r.value.p && last < f->map.below;
+        v->needs_horizon |= stays && r.key.p && !r.value.p && last < f->map.below;
     }
     v->needs_header |= next_header(f, b->base_offset) <= last;
     if (rc || !(b->attributes & RW_ATTR_TRANSACTIONAL) || !(v->records || v->needs_header))

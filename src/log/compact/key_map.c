@@ -20,6 +20,14 @@ static struct rw_key_slot hash_key(const struct rw_key_map *m, struct rw_slice k
     return (struct rw_key_slot){.hash = {(uint32_t)h[0], (uint32_t)(h[0] >> 32), (uint32_t)h[1]}};
 }
 
+/* It differs from the hash of a key with the same bytes. */
+static struct rw_key_slot hash_offset(const struct rw_key_map *m, int64_t offset)
+{
+    struct rw_key_slot slot = hash_key(m, rw_slice(&offset, sizeof(offset)));
+    slot.hash[2] = ~slot.hash[2];
+    return slot;
+}
+
 static struct rw_key_slot *home_slot(const struct rw_key_map *m, const struct rw_key_slot *key)
 {
     return &m->slots[(uint64_t)key->hash[0] * m->cap >> 32];
@@ -104,9 +112,9 @@ int rw_key_map_add(struct rw_key_map *m, struct rw_records *records, uint64_t *k
     }
     while ((rc = rw_records_next(records, &record)) == 1) {
         *keyless += !record.key.p;
-        if (!record.key.p || record.offset < m->from)
+        if ((!record.key.p && !m->keeps_keyless) || record.offset < m->from)
             continue;
-        keys[n] = hash_key(m, record.key);
+        keys[n] = record.key.p ? hash_key(m, record.key) : hash_offset(m, record.offset);
         keys[n].offset = (uint32_t)(record.offset - m->from + 1);
         __builtin_prefetch(home_slot(m, &keys[n]), 1);
         n = (n + 1) % PREFETCHED;

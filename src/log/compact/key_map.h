@@ -17,6 +17,7 @@ struct rw_key_map {
     size_t n_max, cap_max;
     const uint32_t *sorted; /* offset - from + 1; NULL in the first stage */
     size_t cursor;
+    bool keeps_keyless; /* a record without a key is mapped as if its key were unique */
 };
 
 /* Starts small. Never takes more than `bytes`, even while it grows. */

@@ -20,6 +20,7 @@ static int prepare_filter(struct rw_compaction *c)
     f->now_ms = rw_wall_ms(log->env->clock) - c->args.clock_ahead_ms;
     int rc = rw_key_map_init(&f->map, secret, clean > base ? clean : base, c->args.map_bytes,
                              c->args.map_load_factor);
+    f->map.keeps_keyless = c->args.keeps_keyless;
     if (!rc)
         rc = rw_log_aborted(log, base, c->args.below, &f->aborted);
     rw_log_expire_producers(log, f->now_ms);

@@ -99,13 +99,29 @@ static int64_t expired_before_ms(const struct rw_log *log, int64_t now_ms)
     return age_max_ms < 0 ? INT64_MIN : now_ms - age_max_ms;
 }
 
+/* INT64_MAX: not known. */
+static int64_t modified_ms(const struct rw_log *log, const struct rw_segment *s)
+{
+    struct rw_stat st;
+    return rw_segment_stat(log->env, log->dir, s->base, &st) ? INT64_MAX : st.mtime_ms;
+}
+
+/* What its age is counted from. The library accepts any timestamp, and one in the future would keep
+ * this segment and all later ones. */
+static int64_t dated_ms(struct rw_log *log, const struct rw_segment *s)
+{
+    const int64_t newest = rw_log_newest_ms(log, s);
+    const bool is_future = log->kind == RW_LOG_STANDALONE && newest > rw_wall_ms(log->env->clock);
+    return is_future ? modified_ms(log, s) : newest;
+}
+
 /* INT64_MAX while only an index vouches for it. */
 static int64_t newest_of(struct rw_log *log, const struct rw_segment *s)
 {
     rw_log_lock(log);
     bool certain = !s->times_trusted;
     rw_log_unlock(log);
-    return certain ? rw_log_newest_ms(log, s) : INT64_MAX;
+    return certain ? dated_ms(log, s) : INT64_MAX;
 }
 
 static size_t too_old(struct rw_log *log, int64_t before_ms, int64_t below)
@@ -131,7 +147,7 @@ static struct rw_segment *hold_uncertain(struct rw_log *log, int64_t before_ms, 
             *ret_end = rw_log_segment_end(log, i);
         }
         rw_log_unlock(log);
-        const bool is_old = s && rw_log_newest_ms(log, s) < before_ms;
+        const bool is_old = s && dated_ms(log, s) < before_ms;
         if (is_old && is_uncertain)
             return s;
         if (s)
@@ -189,13 +205,6 @@ void rw_log_check_times(struct rw_log *log, int64_t now_ms)
     const int64_t before_ms = expired_before_ms(log, now_ms);
     rw_log_unlock(log);
     rw_log_check_times_before(log, before_ms);
-}
-
-/* INT64_MAX: not known. */
-static int64_t modified_ms(const struct rw_log *log, const struct rw_segment *s)
-{
-    struct rw_stat st;
-    return rw_segment_stat(log->env, log->dir, s->base, &st) ? INT64_MAX : st.mtime_ms;
 }
 
 bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,

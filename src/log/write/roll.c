@@ -5,6 +5,7 @@
 #include "log/write/write.h"
 
 #include "base/assert.h"
+#include "base/order.h"
 #include "log/format/checkpoint.h"
 #include "log/read/tail.h"
 
@@ -20,6 +21,21 @@ static int64_t waited_ms(const struct rw_segment *s, int64_t now_ms, int64_t max
     return (now_ms ? now_ms : rw_wall_ms(s->env->clock)) - s->created_ms;
 }
 
+/* A broker rejects timestamps far in the future, but the library cannot. There such a batch neither
+ * ends a segment, nor keeps the segment that it begins open for ever. */
+static bool is_too_old(const struct rw_log *log, const struct rw_segment *s, int64_t now_ms,
+                       int64_t max_timestamp)
+{
+    const int64_t limit = log->config.segment_ms - s->jitter_ms;
+    const int64_t waited = waited_ms(s, now_ms, max_timestamp);
+    if (log->kind != RW_LOG_STANDALONE || (waited <= limit && waited >= -limit))
+        return waited > limit;
+    const int64_t now = rw_wall_ms(s->env->clock);
+    if (s->first_timestamp > now)
+        return max_timestamp <= now || waited > limit;
+    return waited_ms(s, now, rw_min(max_timestamp, now)) > limit;
+}
+
 bool rw_log_should_roll(const struct rw_log *log, size_t before, uint64_t n, int64_t now_ms,
                         int64_t max_timestamp, int64_t last_offset)
 {
@@ -29,8 +45,7 @@ bool rw_log_should_roll(const struct rw_log *log, size_t before, uint64_t n, int
     if (s->size == 0)
         return before > 0; /* what the segment's age is measured from comes alone */
     const struct rw_log_config *c = &log->config;
-    return s->size + n > (uint64_t)c->segment_bytes ||
-           waited_ms(s, now_ms, max_timestamp) > c->segment_ms - s->jitter_ms ||
+    return s->size + n > (uint64_t)c->segment_bytes || is_too_old(log, s, now_ms, max_timestamp) ||
            rw_index_count(&s->offsets) + before >= s->offsets.max ||
            /* One entry is kept back for the closing one. */
            rw_index_count(&s->times) + before + 1 >= s->times.max;
