@@ -36,6 +36,7 @@ measure groups
 measure broker --rounds 3 --seconds 1.5
 if pkg-config --exists lmdb rocksdb sqlite3; then
     measure stores
+    measure writers
 else
     stale+=("stores (install liblmdb-dev librocksdb-dev libsqlite3-dev)")
 fi

@@ -43,6 +43,8 @@ foreach name, macro : {'lmdb': 'HAVE_LMDB', 'rocksdb': 'HAVE_ROCKSDB', 'sqlite3'
 endforeach
 executable('bench_stores', 'bench_stores.c', include_directories: inc, c_args: stores_args,
            link_with: bench_frame, dependencies: stores_deps)
+executable('bench_writers', 'bench_writers.c', include_directories: inc, c_args: stores_args,
+           link_with: bench_frame, dependencies: stores_deps)
 subdir('choices')
 subdir('groups')
 subdir('loggers')

@@ -29,9 +29,9 @@ _options.durability_ selects a weaker guarantee. Threads that append concurrentl
 format of an Apache Kafka partition, so Kafka's tools and *rollway-log*(1) can read them.
 
 Functions return 0 or a negative error code. *rollway_strerror* describes the code, and *rollway_log_error* reports the path,
-offset and cause. Any number of threads may share a log, but only one thread at a time may use a cursor. Only one process can
-write to a directory; others may open it with _options.read_only_. The header documents each function and lists the options
-with their defaults.
+offset and cause. Any number of threads may share a log, but only one thread at a time may use a cursor. One process can
+write to a directory, or any number if all set _options.shared_; others may open it with _options.read_only_. The header
+documents each function and lists the options with their defaults.
 
 # WRITING
 
@@ -42,6 +42,7 @@ with their defaults.
 
 *rollway_log_append*, *rollway_log_append_batch*
 	Append records atomically, or append a record batch in the format that a Kafka producer sends.
+	A failed append to a shared log has stored nothing, unless it returns *ROLLWAY_E_IN_DOUBT*.
 
 *rollway_log_flush*
 	Makes all previously appended records durable.
@@ -49,11 +50,11 @@ with their defaults.
 *rollway_log_truncate*, *rollway_log_trim*, *rollway_log_retain*
 	Truncating removes the records at and after an offset. Trimming removes the records before an offset. Retention removes the
 	records that exceed the age or size limits in the options.
-	Retention is automatic only with _options.retention_check_ms_.
+	Retention is also automatic, unless _options.retention_check_ms_ is -1.
 
 *rollway_log_compact*
-	Keeps only the latest record of each key. Records keep their offsets, which leaves gaps. Other threads can append and read
-	during compaction.
+	Keeps only the latest record of each key, and all records without a key. Records keep their offsets, which leaves gaps.
+	Other threads can append and read during compaction.
 
 # READING
 

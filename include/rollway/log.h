@@ -21,14 +21,19 @@
  *
  * Threads: one log may be used by any number of threads at once; appends are serialised inside.
  * Cursors belong to one thread at a time. The library starts one thread for durability INTERVAL and
- * one for `retention_check_ms`; both block all signals. It handles no signal, never exits and never
- * aborts on bad input.
+ * one for retention, and more for a shared log; all block all signals. It handles no signal, never
+ * exits and never aborts on bad input.
  *
  * Processes: one process writes a directory at a time (ROLLWAY_E_LOCKED for a second one); any
  * number of processes may open it read-only beside the writer. A partition of a broker's data
  * directory can be opened while nobody has that directory; its lock and its checkpoints are used
  * then. After fork() a log belongs to the parent: the child may exit, but not use or close it. The
  * child does not inherit the lock, so it cannot keep the log locked after the parent has died.
+ *
+ * Shared logs: with options.shared, any number of processes of one user and machine write one log,
+ * and share its syncs. One of them holds the lock and writes for all, with a thread and a
+ * descriptor for each concurrent caller. Another takes over when it closes the log or dies. A
+ * shared handle reads like a read-only one, but its offsets are always current. It cannot truncate.
  *
  * Descriptors: a log keeps about 30 at most, and a compaction briefly needs 35 more. Old segments
  * are opened on demand, so a read may fail with ROLLWAY_E_LIMIT. Under any durability, a segment is
@@ -85,7 +90,9 @@ enum {
     ROLLWAY_E_SEQUENCE = -22,  /* its sequence number does not follow the producer's last one */
     ROLLWAY_E_FENCED = -23,    /* its producer epoch is older than one that is known */
     ROLLWAY_E_TIMESTAMP = -24, /* a timestamp below -1 */
-    ROLLWAY_E_RECORD = -25     /* the records are not those that the batch's header announces */
+    ROLLWAY_E_RECORD = -25,    /* the records are not those that the batch's header announces */
+    /* An append to a shared log failed, but its records may be stored. */
+    ROLLWAY_E_IN_DOUBT = -100
 };
 
 /*
@@ -142,11 +149,18 @@ struct rollway_log_options {
     /* How long open waits for the writer's lock before it returns ROLLWAY_E_LOCKED; default 0: it
      * does not wait. -1: no limit. */
     int64_t lock_timeout_ms;
-    /* Default 0: retention_bytes and retention_ms take effect only in rollway_log_retain(). If set,
-     * they are also applied after open, at this interval, when the log outgrows retention_bytes,
-     * and by close, which returns the error if retention fails. segment_bytes and segment_ms then
-     * default to at most a quarter of the limits. Requires a writer and at least one limit. */
+    /* A writer applies retention after open, at this interval, when the log outgrows
+     * retention_bytes, and in close, which returns the error if retention fails. Default 10000, or
+     * a quarter of retention_ms if that is less. -1: only in rollway_log_retain(). segment_bytes
+     * and segment_ms default to at most a quarter of the limits. */
     int64_t retention_check_ms;
+    /* 1: retention also deletes the records that all named readers have committed. Without a named
+     * reader it deletes none of them. */
+    int retention_committed;
+    int shared; /* 1: other processes may write too, if they set this. Not with buffer_bytes. */
+    /* How long a call on a shared log waits for the process that writes; default 10000. -1: no
+     * limit. Compaction has none. */
+    int64_t write_timeout_ms;
 };
 
 /* Header of a record. The key is text with its size; the value may be NULL. */
@@ -205,7 +219,8 @@ ROLLWAY_API const char *rollway_log_error(const struct rollway_log *log);
  * than batch_bytes_max; before compression, than 256 MiB), FULL (nothing appended), IO and OFFLINE
  * (an fdatasync failed: durability of the last records is unknown), LIMIT (no file descriptors are
  * left: the records may be appended but not durable, see rollway_log_end_offset(); the log goes
- * on). */
+ * on). A shared log adds TIMEOUT and IN_DOUBT, and after any error but IN_DOUBT it has not stored
+ * the records and never will. */
 ROLLWAY_API int rollway_log_append(struct rollway_log *log, const struct rollway_record *records,
                                    size_t count, int64_t *ret_offset);
 /* Appends one ready record batch v2 as a Kafka producer would send it. It is validated (lengths,
@@ -256,8 +271,9 @@ ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
 /*
  * Named readers. A reader's committed offset is that of the next record it will process. It is
  * stored in the log's directory, also through a read-only handle. A name has 1 to 48 ASCII
- * letters, digits, '.', '_' and '-'. Committed offsets do not hold back trimming or retention. When
- * a truncation or a crash removes records, committed offsets above the new end move back to it.
+ * letters, digits, '.', '_' and '-'. Committed offsets do not hold back trimming or the limits.
+ * When a truncation or a crash removes records, committed offsets above the new end move back to
+ * it.
  */
 
 /* Durable when it returns. Errors: INVAL, RANGE (negative, or above the end), PERM, FULL, IO,
@@ -281,9 +297,10 @@ ROLLWAY_API int rollway_log_truncate(struct rollway_log *log, int64_t offset);
 /* Moves the log start to `offset` (DeleteRecords) and deletes segments that fell below it. That
  * includes the active segment, once it has 1 MiB or the disk is nearly full. */
 ROLLWAY_API int rollway_log_trim(struct rollway_log *log, int64_t offset);
-/* Applies retention_ms and retention_bytes now; *ret_segments (may be NULL) = segments deleted. As
- * in Kafka this can be all of them, when even the newest record is too old: an empty segment is
- * started first, and offsets go on where they were. */
+/* Applies retention now; *ret_segments (may be NULL) = segments that this handle's retention has
+ * deleted since the previous call. As in Kafka this can be all of them, when even the newest record
+ * is too old: an empty segment is started first, and offsets go on where they were. A segment with
+ * a timestamp in the future counts from its last write. */
 ROLLWAY_API int rollway_log_retain(struct rollway_log *log, int *ret_segments);
 
 /* Zero-initialise, set `size`, set what you want; 0 means the default written beside it. */
@@ -296,7 +313,7 @@ struct rollway_compact_options {
 
 /* Keeps only the latest record of each key; offsets stay, with gaps. A record with a NULL value is
  * a tombstone: it deletes its key, and a call after delete_retention_ms removes it too. Records
- * without a key are removed. Other threads append and read meanwhile, and a crash loses nothing.
+ * without a key stay. Other threads append and read meanwhile, and a crash loses nothing.
  * Afterwards a truncation into the compacted part is RANGE. `options` and `ret_bytes_freed` may be
  * NULL. After FULL (it needs room for one segment), CORRUPT or NOMEM the log goes on as before. */
 ROLLWAY_API int rollway_log_compact(struct rollway_log *log,

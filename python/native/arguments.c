@@ -17,7 +17,8 @@ static const struct option log_options[] = {
     {OF_LOG(segment_ms)},      {OF_LOG(index_interval_bytes)}, {OF_LOG(index_bytes)},
     {OF_LOG(retention_bytes)}, {OF_LOG(retention_ms)},         {OF_LOG(batch_bytes_max)},
     {OF_LOG(compression)},     {OF_LOG(buffer_bytes)},         {OF_LOG(no_cut)},
-    {OF_LOG(lock_timeout_ms)}, {OF_LOG(retention_check_ms)},   {0},
+    {OF_LOG(lock_timeout_ms)}, {OF_LOG(retention_check_ms)},   {OF_LOG(retention_committed)},
+    {OF_LOG(shared)},          {OF_LOG(write_timeout_ms)},     {0},
 };
 
 static const struct option compact_options[] = {

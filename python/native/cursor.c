@@ -11,13 +11,27 @@ struct reader {
     PyObject *owner; /* the capsule of `handle` */
     struct rw_py_handle *handle;
     struct rollway_cursor *cursor;
+    unsigned forks; /* of the handle, when the cursor was made */
 };
+
+static bool is_inherited(const struct reader *reader)
+{
+    return rw_py_is_inherited(reader->handle) || reader->forks != reader->handle->forks;
+}
+
+static bool enter(const struct reader *reader, struct rw_py_call *ret_call)
+{
+    if (!is_inherited(reader))
+        return rw_py_enter(reader->handle, ret_call);
+    PyErr_SetString(PyExc_ValueError, "the iterator belongs to the process that started it");
+    return false;
+}
 
 static void free_reader(PyObject *capsule)
 {
     struct reader *reader = PyCapsule_GetPointer(capsule, CAPSULE_NAME);
     /* At the fork, a thread of the parent may have been changing the cursor. */
-    if (!rw_py_is_inherited(reader->handle))
+    if (!is_inherited(reader))
         rollway_cursor_free(reader->cursor);
     Py_DECREF(reader->owner);
     PyMem_Free(reader);
@@ -26,8 +40,10 @@ static void free_reader(PyObject *capsule)
 static bool start_reader(struct reader *reader, int64_t offset)
 {
     struct rw_py_call call;
-    return rw_py_enter(reader->handle, &call) &&
-           rw_py_leave(&call, rollway_cursor_new(call.log, offset, &reader->cursor));
+    if (!rw_py_enter(reader->handle, &call))
+        return false;
+    reader->forks = reader->handle->forks;
+    return rw_py_leave(&call, rollway_cursor_new(call.log, offset, &reader->cursor));
 }
 
 PyObject *rw_py_cursor_new(PyObject *Py_UNUSED(module), PyObject *args)
@@ -125,7 +141,7 @@ PyObject *rw_py_cursor_next(PyObject *Py_UNUSED(module), PyObject *capsule)
     struct rw_py_call call;
     struct rollway_record record;
     const struct reader *reader = PyCapsule_GetPointer(capsule, CAPSULE_NAME);
-    if (!reader || !rw_py_enter(reader->handle, &call))
+    if (!reader || !enter(reader, &call))
         return NULL;
     const int found = rollway_cursor_next(reader->cursor, &record);
     if (!rw_py_leave(&call, found))
@@ -141,7 +157,7 @@ PyObject *rw_py_cursor_wait(PyObject *Py_UNUSED(module), PyObject *args)
     if (!PyArg_ParseTuple(args, "Oi", &capsule, &timeout_ms))
         return NULL;
     const struct reader *reader = PyCapsule_GetPointer(capsule, CAPSULE_NAME);
-    if (!reader || !rw_py_enter(reader->handle, &call))
+    if (!reader || !enter(reader, &call))
         return NULL;
     return rw_py_leave(&call, rollway_cursor_wait(reader->cursor, timeout_ms)) ? rw_py_none()
                                                                                : NULL;

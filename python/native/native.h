@@ -27,7 +27,10 @@ struct rw_py_handle {
     pthread_rwlock_t lock;   /* calls share it, and closing takes it alone; never with the GIL */
     struct rollway_log *log; /* with `lock`; NULL when closed */
     atomic_bool is_closing;  /* turns new calls away, so that closing gets its turn */
-    unsigned forks;          /* tells the process that opened the log from its children */
+    atomic_uint forks;       /* tells the process that opened the log from its children */
+    /* With these, a child opens a shared log again. */
+    PyObject *directory;
+    struct rollway_log_options options;
     PyObject *make_error, *record_class, *mapping_class;
 };
 

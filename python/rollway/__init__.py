@@ -5,7 +5,8 @@
         for record in log.read():
             print(record.offset, record.value)
 
-Threads may share a Log. One process writes a directory; others may open it with read_only=True.
+Threads may share a Log. One process writes a directory, or any number with shared=True; others may
+open it with read_only=True.
 
 Handler is the logging library, for Python's logging:
 
@@ -24,7 +25,8 @@ from typing import TYPE_CHECKING, AsyncIterator
 from typing import Any, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from ._errors import CorruptError, DiskFullError, Error, LockedError, NotFoundError, RangeError
-from ._errors import StorageError, TooBigError, TruncatedError, at_offset, make_error
+from ._errors import InDoubtError, StorageError, TimedOutError, TooBigError, TruncatedError
+from ._errors import at_offset, make_error
 from ._handler import Handler
 from ._library import extension, lib
 from ._subclass import route_append_through_extend
@@ -34,7 +36,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Error", "Handler", "Log", "Record"]
 __all__ += ["CorruptError", "DiskFullError", "LockedError", "NotFoundError", "RangeError"]
-__all__ += ["StorageError", "TooBigError", "TruncatedError"]
+__all__ += ["InDoubtError", "StorageError", "TimedOutError", "TooBigError", "TruncatedError"]
 __version__ = lib.rollway_version().decode()
 
 Data = Union[bytes, bytearray, memoryview, str, None]
@@ -82,8 +84,8 @@ def _next_wait_ms(deadline: float) -> int:
 
 class Log:
     """Opens or creates a log. Options are the fields of rollway_log_options, such as read_only,
-    lock_timeout_ms, durability ("each", "count", "interval", "os") and compression ("zstd", ...).
-    retention_ms and retention_bytes are applied only by retain(), unless retention_check_ms is set.
+    shared, lock_timeout_ms, retention_ms, retention_bytes, retention_committed, durability ("each",
+    "count", "interval", "os") and compression ("zstd", ...).
     """
 
     def __init_subclass__(cls, **arguments: Any) -> None:
@@ -94,6 +96,8 @@ class Log:
         path = os.fsencode(directory)
         if b"\0" in path:
             raise ValueError("the directory's name has a null byte")
+        if options.get("shared"):  # a child opens it again, perhaps in another working directory
+            path = path and os.path.join(os.getcwdb(), path)
         numbers = {option: _number_of(option, value) for option, value in options.items()}
         # It is loaded only here, so that Handler also works on a Python that cannot load it.
         if TYPE_CHECKING:
@@ -286,11 +290,11 @@ class Log:
             self._native.trim(self._handle, offset)
 
     def retain(self) -> int:
-        """Applies retention_ms and retention_bytes. Returns how many segments were deleted."""
+        """Applies retention now. Returns how many segments it has deleted since the last call."""
         return self._native.retain(self._handle)
 
     def compact(self, **options: int) -> int:
-        """Keeps only the latest record of each key, and none without one. Returns the bytes freed.
+        """Keeps only the latest record of each key, and all without one. Returns the bytes freed.
         Options: delete_retention_ms, min_lag_ms, memory_bytes."""
         return self._native.compact(self._handle, options)
 

@@ -54,6 +54,14 @@ class StorageError(Error):
     """An I/O operation failed, now or earlier. Close the log and open it again."""
 
 
+class TimedOutError(Error):
+    """The process that writes a shared log did not answer in time. An append stored nothing."""
+
+
+class InDoubtError(Error):
+    """An append to a shared log failed, but its records may be stored."""
+
+
 _CLASSES: dict[int, type[Error]] = {
     -3: CorruptError,
     -5: TooBigError,
@@ -63,7 +71,9 @@ _CLASSES: dict[int, type[Error]] = {
     -11: DiskFullError,
     -12: StorageError,
     -13: StorageError,
+    -16: TimedOutError,
     -23: TruncatedError,
+    -100: InDoubtError,
 }
 
 for _class in Error, *_CLASSES.values():

@@ -30,6 +30,8 @@ def route_append_through_extend(cls: Any, base: Any, record: Any) -> None:
     ) -> Any:
         if _extending.get() is self:
             return super(cls, self).append(value, key, headers, timestamp_ms)
+        if key is None and not headers and timestamp_ms is None:
+            return self.extend([value])  # an extend() may take nothing but values
         return self.extend([record(value, key, headers, timestamp_ms)])
 
     cls.extend = extend

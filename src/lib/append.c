@@ -11,6 +11,7 @@
 #include <limits.h>
 
 #include "base/mem.h"
+#include "base/order.h"
 
 static void tell_waiters(struct rollway_log *log)
 {
@@ -18,11 +19,15 @@ static void tell_waiters(struct rollway_log *log)
         log->env->sync->broadcast(log->env->sync, log->grown);
 }
 
-/* Hands one finished batch to the engine. `append` is held. */
-static int append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
-                        const struct rw_append_args *args, struct rw_append_info *ret_info)
+int rollway_append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
+                         const struct rw_batch *built, struct rw_append_info *ret_info)
 {
-    int rc = rw_log_append(log->log, p, n, args, ret_info);
+    const struct rw_append_args args = {.leader_epoch = (int32_t)log->epoch,
+                                        .as_leader = true,
+                                        .allow_zstd = true,
+                                        .built = built,
+                                        .now_ms = built ? 0 : rw_wall_ms(log->env->clock)};
+    int rc = rw_log_append(log->log, p, n, &args, ret_info);
     if (rc)
         return ret_info->why
                    ? rollway_fail(log, rc, "append: %s: %s", rw_code_text(rc), ret_info->why)
@@ -55,10 +60,10 @@ static int finish_batch(struct rollway_log *log, struct rw_slice *ret_batch)
 static int append_built(struct rollway_log *log, struct rw_append_info *ret_info)
 {
     struct rw_slice batch;
-    const struct rw_append_args args = {
-        .leader_epoch = (int32_t)log->epoch, .as_leader = true, .built = &log->builder.header};
     int rc = finish_batch(log, &batch);
-    return rc ? rc : append_bytes(log, log->builder.finished->p, batch.n, &args, ret_info);
+    return rc ? rc
+              : rollway_append_bytes(log, log->builder.finished->p, batch.n, &log->builder.header,
+                                     ret_info);
 }
 
 int rollway_write_buffer(struct rollway_log *log)
@@ -93,6 +98,7 @@ int64_t rollway_log_end_offset(const struct rollway_log *log)
 {
     if (!log)
         return rollway_fail_null(NULL);
+    rollway_look_if_shared(log);
     if (!log->options.buffer_bytes)
         return rw_log_end(log->log);
     /* Locking changes nothing that a caller of a const function could see. */
@@ -199,16 +205,22 @@ static int add_records(struct rollway_log *log, const struct rollway_record *rec
     return RW_OK;
 }
 
-/* All records as one batch of their own. `append` is held. */
-static int append_records(struct rollway_log *log, const struct rollway_record *records,
-                          size_t count, int64_t *ret_first)
+/* Puts all records into the builder. `append` is held. */
+static int build_batch(struct rollway_log *log, const struct rollway_record *records, size_t count)
 {
     /* Compressed, they may have any size that can be read again. */
     size_t most = log->options.compression ? RW_BATCH_HEADER_SIZE + (size_t)RW_DECOMPRESSED_MAX
                                            : (size_t)log->config.batch_bytes_max;
-    struct rw_append_info info;
     rw_builder_reset(&log->builder, rw_log_end(log->log));
-    int rc = add_records(log, records, count, most);
+    return add_records(log, records, count, most);
+}
+
+/* All records as one batch of their own. `append` is held. */
+static int append_records(struct rollway_log *log, const struct rollway_record *records,
+                          size_t count, int64_t *ret_first)
+{
+    struct rw_append_info info;
+    int rc = build_batch(log, records, count);
     if (!rc)
         rc = append_built(log, &info);
     if (!rc)
@@ -350,6 +362,63 @@ static int apply_durability(struct rollway_log *log, bool due)
     return rollway_fail_code(log, rw_log_flush(log->log, NULL), "making a record durable");
 }
 
+/* Has the host of a shared log append a batch of `count` records. */
+static int forward_batch(struct rollway_log *log, enum rollway_request_kind kind,
+                         struct rw_slice batch, size_t count, int64_t *ret_offset)
+{
+    if (batch.n > (size_t)log->config.batch_bytes_max)
+        return rollway_fail(log, RW_E_TOO_BIG, "the batch is larger than batch_bytes_max");
+    struct rollway_request request = {.kind = kind};
+    rollway_lock_append(log);
+    request.syncs = count_up(log, count) || log->options.durability == ROLLWAY_DURABLE_EACH;
+    rollway_unlock_append(log);
+    int64_t first;
+    const int rc = log->share->call(log, &request, batch, &first);
+    rollway_lock_append(log);
+    if (!rc)
+        log->share->appended = rw_max(atomic_load(&log->share->appended), first + (int64_t)count);
+    else if (request.syncs)
+        log->unflushed = log->options.flush_records - 1; /* due again with the next record */
+    rollway_unlock_append(log);
+    if (!rc && ret_offset)
+        *ret_offset = first;
+    return rc;
+}
+
+/* The batch is copied, so that other threads can build theirs while this one waits. */
+static int forward_records(struct rollway_log *log, const struct rollway_record *records,
+                           size_t count, int64_t *ret_offset)
+{
+    struct rw_slice batch = {0};
+    rollway_lock_append(log);
+    int rc = build_batch(log, records, count);
+    if (!rc)
+        rc = finish_batch(log, &batch);
+    void *copy = rc ? NULL : rw_memdup(batch.p, batch.n);
+    rollway_unlock_append(log);
+    if (!copy)
+        return rc ? rc : rollway_fail_code(log, RW_E_NOMEM, "append");
+    rc = forward_batch(log, ROLLWAY_APPEND_BUILT, rw_slice(copy, batch.n), count, ret_offset);
+    rw_free(copy);
+    return rc;
+}
+
+static int forward_foreign(struct rollway_log *log, void *batch, size_t size, int64_t *ret_offset)
+{
+    struct rw_batch header;
+    int64_t first;
+    /* The host says what is wrong with a batch that cannot be decoded. */
+    const size_t count =
+        rw_batch_decode(batch, size, &header) ? 0 : (size_t)header.last_offset_delta + 1;
+    const int rc = forward_batch(log, ROLLWAY_APPEND_FOREIGN, rw_slice(batch, size), count, &first);
+    if (rc)
+        return rc;
+    rw_batch_set_base_offset(batch, first);
+    if (ret_offset)
+        *ret_offset = first;
+    return RW_OK;
+}
+
 static __attribute__((noinline)) int append_any(struct rollway_log *log,
                                                 const struct rollway_record *records, size_t count,
                                                 int64_t *ret_offset)
@@ -358,8 +427,10 @@ static __attribute__((noinline)) int append_any(struct rollway_log *log,
         return rollway_fail_null(NULL);
     if (!records || !count || count > INT32_MAX)
         return rollway_fail(log, RW_E_INVAL, "no records");
-    if (log->options.read_only)
-        return rollway_fail(log, RW_E_PERM, "the log was opened read-only");
+    if (log->options.read_only) {
+        const int rc = rollway_check_writable(log);
+        return rc ? rc : forward_records(log, records, count, ret_offset);
+    }
     int64_t first = -1;
     bool due = false;
     /* One that does not fit into the buffer is refused, if it must be, before it is promised. */
@@ -405,17 +476,15 @@ int rollway_log_append_batch(struct rollway_log *log, void *batch, size_t size, 
         return rollway_fail_null(NULL);
     if (!batch)
         return rollway_fail(log, RW_E_INVAL, "no batch");
-    if (log->options.read_only)
-        return rollway_fail(log, RW_E_PERM, "the log was opened read-only");
-    const struct rw_append_args args = {.leader_epoch = (int32_t)log->epoch,
-                                        .as_leader = true,
-                                        .allow_zstd = true,
-                                        .now_ms = rw_wall_ms(log->env->clock)};
+    if (log->options.read_only) {
+        const int rc = rollway_check_writable(log);
+        return rc ? rc : forward_foreign(log, batch, size, ret_offset);
+    }
     struct rw_append_info info = {0};
     rollway_lock_append(log);
     int rc = rollway_write_buffer(log);
     if (!rc)
-        rc = append_bytes(log, batch, size, &args, &info);
+        rc = rollway_append_bytes(log, batch, size, NULL, &info);
     bool due = !rc && count_up(log, (size_t)(info.last_offset - info.first_offset + 1));
     rollway_unlock_append(log);
     if (!rc)
@@ -427,13 +496,19 @@ int rollway_log_append_batch(struct rollway_log *log, void *batch, size_t size, 
 
 int rollway_log_flush(struct rollway_log *log)
 {
-    if (!log)
-        return rollway_fail_null(NULL);
-    if (log->options.read_only)
-        return rollway_fail(log, RW_E_PERM, "the log was opened read-only");
+    int rc = rollway_check_writable(log);
+    if (rc)
+        return rc;
     rollway_lock_append(log);
-    int rc = rollway_write_buffer(log);
+    rc = rollway_write_buffer(log);
     log->unflushed = 0;
     rollway_unlock_append(log);
+    if (log->share)
+        return rollway_forward(log, &(struct rollway_request){.kind = ROLLWAY_FLUSH}, NULL);
     return rc ? rc : rollway_fail_code(log, rw_log_flush(log->log, NULL), "flush");
+}
+
+int rollway_flush_own(struct rollway_log *log)
+{
+    return log->share->appended > log->share->durable ? rollway_log_flush(log) : RW_OK;
 }

@@ -3,27 +3,28 @@
 
 #include "log/compact/compact.h"
 
-#define MAP_BYTES_DEFAULT (128 << 20)
+#define MAP_BYTES_DEFAULT           (128 << 20)
+#define DELETE_RETENTION_MS_DEFAULT 86400000
 
 static int configure(struct rollway_log *log, const struct rollway_compact_options *options,
                      struct rw_compaction_args *ret_args)
 {
-    struct rw_log_config config = log->config;
     struct rw_compaction_backlog backlog;
     int rc = rollway_write_buffer(log);
     if (!rc)
         rc = rw_log_roll(log->log);
     if (rc)
         return rc;
-    config.min_compaction_lag_ms = options->min_lag_ms;
-    if (options->delete_retention_ms)
-        config.delete_retention_ms = options->delete_retention_ms;
-    rw_log_configure(log->log, &config);
+    log->config.min_compaction_lag_ms = options->min_lag_ms;
+    log->config.delete_retention_ms =
+        options->delete_retention_ms ? options->delete_retention_ms : DELETE_RETENTION_MS_DEFAULT;
+    rw_log_configure(log->log, &log->config);
     const int64_t first_txn = rw_log_first_txn(log->log);
     rw_compaction_backlog(log->log, first_txn < 0 ? INT64_MAX : first_txn,
                           rw_wall_ms(log->env->clock), &backlog);
     *ret_args = (struct rw_compaction_args){
         .below = backlog.below,
+        .keeps_keyless = true,
         .map_bytes = options->memory_bytes ? (size_t)options->memory_bytes : MAP_BYTES_DEFAULT,
         .map_load_factor = 0.9,
         .io_bytes = 256 << 10};
@@ -63,6 +64,13 @@ int rollway_log_compact(struct rollway_log *log, const struct rollway_compact_op
         return rollway_fail(log, RW_E_INVAL, "options.size is not set");
     if (options->delete_retention_ms < 0 || options->min_lag_ms < 0 || options->memory_bytes < 0)
         return rollway_fail(log, RW_E_INVAL, "options of a compaction must not be negative");
+    if (log->share)
+        return rollway_forward(
+            log,
+            &(struct rollway_request){.kind = ROLLWAY_COMPACT,
+                                      .compaction = {options->delete_retention_ms,
+                                                     options->min_lag_ms, options->memory_bytes}},
+            ret_bytes_freed);
 
     struct rw_compaction_args args;
     struct rw_compaction_stats stats = {.map_was_full = true};

@@ -22,7 +22,7 @@ const char *rollway_version(void)
 
 const char *rollway_strerror(int code)
 {
-    return rw_code_text(code);
+    return code == ROLLWAY_E_IN_DOUBT ? "the records may have been stored" : rw_code_text(code);
 }
 
 const char *rollway_log_error(const struct rollway_log *log)
@@ -52,6 +52,6 @@ int rollway_fail_code(const struct rollway_log *log, int code, const char *what)
     bool from_system = code == RW_E_IO || code == RW_E_FULL || code == RW_E_PERM ||
                        code == RW_E_LIMIT || code == RW_E_NOT_FOUND || code == RW_E_LOCKED;
     const char *system = from_system ? rw_os_last_error() : "";
-    return rollway_fail(log, code, "%s: %s%s%s%s", what, rw_code_text(code), *system ? " (" : "",
-                        system, *system ? ")" : "");
+    return rollway_fail(log, code, "%s: %s%s%s%s", what, rollway_strerror(code),
+                        *system ? " (" : "", system, *system ? ")" : "");
 }

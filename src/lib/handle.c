@@ -1,6 +1,6 @@
 /*
- * Creates a handle: options, lock and recovery. open.c adds what only a writer needs. An append
- * after fork() opens a second, read-only handle here, so nothing in this file may append.
+ * Creates a handle: options, lock and recovery. unshared.c adds what only a writer needs. An
+ * append after fork() opens a second, read-only handle here, so nothing in this file may append.
  */
 #include "lib/lib.h"
 
@@ -15,25 +15,36 @@
 #include "log/format/path.h"
 #include "log/segment/scan.h"
 #include "os/os.h"
+#include "os/task.h"
+
+#define INHERITED "%s was opened before fork(): open it again in the child"
 
 static int64_t or_default(int64_t v, int64_t fallback)
 {
     return v ? v : fallback;
 }
 
-/* Checks the options of automatic retention, and adapts the default segment limits to them. */
+/* Decides whether retention is automatic, which it is afterwards if retention_check_ms is above 0,
+ * and adapts the default segment limits. */
 static int configure_retention(struct rollway_log *log)
 {
     enum { SEGMENTS = 4, SEGMENT_BYTES_MIN = 1024, SEGMENT_MS_MIN = 1000 };
-    const struct rollway_log_options *o = &log->options;
+    enum { CHECK_MS = 10000, CHECK_MS_MIN = 100 };
+    struct rollway_log_options *o = &log->options;
     struct rw_log_config *c = &log->config;
-    if (o->retention_check_ms < 0 || o->retention_check_ms > INT64_MAX / 2000)
+    const bool has_limit = o->retention_bytes > 0 || o->retention_ms > 0 || o->retention_committed;
+    if (o->retention_check_ms < -1 || o->retention_check_ms > INT64_MAX / 2000)
         return rollway_fail(log, RW_E_INVAL, "options.retention_check_ms is out of range");
-    if (o->read_only)
+    if (o->retention_check_ms > 0 && o->read_only)
         return rollway_fail(log, RW_E_INVAL, "options.retention_check_ms contradicts read_only");
-    if (o->retention_bytes < 0 && o->retention_ms < 0)
+    if (o->retention_check_ms > 0 && !has_limit)
         return rollway_fail(log, RW_E_INVAL,
-                            "options.retention_check_ms requires retention_bytes or retention_ms");
+                            "options.retention_check_ms requires retention_bytes, retention_ms or "
+                            "retention_committed");
+    if (!o->retention_check_ms && has_limit && !o->read_only)
+        o->retention_check_ms =
+            o->retention_ms > 0 ? rw_min(CHECK_MS, rw_max(o->retention_ms / SEGMENTS, CHECK_MS_MIN))
+                                : CHECK_MS;
     /* Only whole segments are deleted, so they must be small compared with the limits. */
     const int64_t bytes_min = rw_max(c->batch_bytes_max, SEGMENT_BYTES_MIN);
     if (!o->segment_bytes && o->retention_bytes > 0)
@@ -42,6 +53,48 @@ static int configure_retention(struct rollway_log *log)
     if (!o->segment_ms && o->retention_ms > 0)
         c->segment_ms = rw_min(c->segment_ms, rw_max(o->retention_ms / SEGMENTS, SEGMENT_MS_MIN));
     return RW_OK;
+}
+
+static int configure_sharing(struct rollway_log *log)
+{
+    struct rollway_log_options *o = &log->options;
+    if (o->write_timeout_ms && !o->shared)
+        return rollway_fail(log, RW_E_INVAL, "options.write_timeout_ms requires shared");
+    if (o->write_timeout_ms < -1)
+        return rollway_fail(log, RW_E_INVAL, "options.write_timeout_ms must be -1 or more");
+    if (o->shared && o->buffer_bytes)
+        return rollway_fail(log, RW_E_INVAL,
+                            "options.buffer_bytes contradicts shared: a record in memory can have "
+                            "no offset; append several records in one call instead");
+    o->write_timeout_ms = or_default(o->write_timeout_ms, 10000);
+    o->shared = o->shared && !o->read_only;
+    return RW_OK;
+}
+
+struct rollway_limits rollway_limits_of(const struct rollway_log *log)
+{
+    const struct rw_log_config *c = &log->config;
+    return (struct rollway_limits){.segment_bytes = c->segment_bytes,
+                                   .segment_ms = c->segment_ms,
+                                   .batch_bytes_max = c->batch_bytes_max,
+                                   .retention_bytes = c->retention_bytes,
+                                   .retention_ms = c->retention_ms,
+                                   .retention_committed = log->options.retention_committed != 0};
+}
+
+void rollway_limits_apply(struct rollway_log *log, const struct rollway_limits *limits)
+{
+    struct rollway_limits now = rollway_limits_of(log);
+    now.retention_committed = limits->retention_committed; /* the engine does not know it */
+    if (memcmp(&now, limits, sizeof(now)) == 0)
+        return;
+    struct rw_log_config *c = &log->config;
+    c->segment_bytes = limits->segment_bytes;
+    c->segment_ms = limits->segment_ms;
+    c->batch_bytes_max = limits->batch_bytes_max;
+    c->retention_bytes = limits->retention_bytes;
+    c->retention_ms = limits->retention_ms;
+    rw_log_configure(log->log, c);
 }
 
 /* Fills in the defaults and checks the rest. An older caller's struct is shorter: what it lacks is
@@ -90,7 +143,9 @@ static int take_options(struct rollway_log *log, const struct rollway_log_option
     if (o.lock_timeout_ms < -1)
         return rollway_fail(log, RW_E_INVAL, "options.lock_timeout_ms must be -1 or more");
     log->options = o;
-    return o.retention_check_ms ? configure_retention(log) : RW_OK;
+    log->builder.codec = (enum rw_codec)o.compression;
+    const int rc = configure_retention(log);
+    return rc ? rc : configure_sharing(log);
 }
 
 static int ensure_dir(struct rollway_log *log)
@@ -234,15 +289,11 @@ static int open_standalone(struct rollway_log *log, const struct rw_log_open_arg
                              "removing " RW_CLOSE_MARK_NAME);
 }
 
-static int open_log(struct rollway_log *log)
+int rollway_handle_load(struct rollway_log *log)
 {
     struct rw_log_open_args args = {.read_only = log->options.read_only != 0,
                                     .no_cut = log->options.no_cut != 0};
-    int rc = ensure_dir(log);
-    if (!rc)
-        rc = rollway_find_place(log);
-    if (!rc)
-        rc = args.read_only ? rollway_fence_generation(log, &log->fence.at_open)
+    int rc = args.read_only ? rollway_fence_generation(log, &log->fence.at_open)
                             : rollway_lock(log, log->options.lock_timeout_ms);
     if (!rc)
         rc = rollway_load_state(log, &args);
@@ -264,6 +315,17 @@ static int open_log(struct rollway_log *log)
     return rollway_fail_code(log, rc, "writing the recovery point");
 }
 
+int rollway_check_writable(struct rollway_log *log)
+{
+    if (!log)
+        return rollway_fail_null(NULL);
+    if (log->share && log->share->process != rw_os_process_id())
+        return rollway_fail(log, RW_E_LOCKED, INHERITED, log->dir);
+    return log->options.read_only && !log->share
+               ? rollway_fail(log, RW_E_PERM, "the log was opened read-only")
+               : RW_OK;
+}
+
 int rollway_handle_abandon(struct rollway_log *log, int code)
 {
     char text[400];
@@ -273,8 +335,8 @@ int rollway_handle_abandon(struct rollway_log *log, int code)
     return rollway_fail(NULL, code, "%s", text);
 }
 
-int rollway_handle_open(const char *dir, const struct rollway_log_options *options,
-                        struct rollway_log **ret_log)
+int rollway_handle_new(const char *dir, const struct rollway_log_options *options,
+                       struct rollway_log **ret_log)
 {
     struct rollway_log *log;
     int rc = handle_new(dir, &log);
@@ -282,7 +344,9 @@ int rollway_handle_open(const char *dir, const struct rollway_log_options *optio
         return rollway_fail(NULL, rc, "out of memory");
     rc = take_options(log, options);
     if (!rc)
-        rc = open_log(log);
+        rc = ensure_dir(log);
+    if (!rc)
+        rc = rollway_find_place(log);
     if (rc)
         return rollway_handle_abandon(log, rc);
     *ret_log = log;
@@ -293,9 +357,10 @@ static bool matches_files(const struct rollway_log *log)
 {
     const struct rollway_log_options options = {.size = sizeof(options), .read_only = 1};
     struct rollway_log *now = NULL;
-    if (rollway_handle_open(log->dir, &options, &now) || !now)
+    if (rollway_handle_new(log->dir, &options, &now) || !now)
         return false;
-    const bool matches = rw_log_start(now->log) == rw_log_start(log->log) &&
+    const bool matches = rollway_handle_load(now) == RW_OK &&
+                         rw_log_start(now->log) == rw_log_start(log->log) &&
                          rw_log_end(now->log) == rw_log_end(log->log) &&
                          rw_log_bytes(now->log) == rw_log_bytes(log->log) &&
                          rw_log_segments(now->log) == rw_log_segments(log->log);
@@ -314,6 +379,5 @@ int rollway_lock_inherited(struct rollway_log *log)
         return RW_OK;
     }
     rollway_unlock_inherited(log);
-    return rollway_fail(log, RW_E_LOCKED, "%s was opened before fork(): open it again in the child",
-                        log->dir);
+    return rollway_fail(log, RW_E_LOCKED, INHERITED, log->dir);
 }

@@ -13,6 +13,7 @@
 #include "batch/batch.h"
 #include "batch/plain.h"
 #include "env/env.h"
+#include "lib/request.h"
 #include "log/datadir/inventory.h"
 #include "log/log.h"
 #include "log/format/path.h"
@@ -51,6 +52,19 @@ struct rollway_fence {
     size_t n, cap;
 };
 
+/* What a shared handle has beside the state of a read-only one. It is the beginning of a client
+ * (share_client.c), which the files before that one reach only through `call`. */
+struct rollway_share {
+    /* Has the host carry out the request. ret_value may be NULL. */
+    int (*call)(struct rollway_log *log, struct rollway_request *request, struct rw_slice batch,
+                int64_t *ret_value);
+    _Atomic int64_t appended; /* the offset behind this handle's last record */
+    _Atomic int64_t durable;  /* as of the last reply */
+    uint64_t cut_bytes;
+    uint32_t process; /* that opened it */
+    struct rollway_log *handle;
+};
+
 struct rollway_log {
     const struct rw_env *env;
     struct rw_log *log;
@@ -60,9 +74,11 @@ struct rollway_log {
     bool is_partition;                  /* of the data directory `home` */
     struct rollway_log_options options; /* defaults filled in */
     struct rw_log_config config;
-    struct rw_file *lock;      /* of a log of its own */
-    struct rw_log_dir *parent; /* of a partition that is open for writing */
-    struct rw_mutex *compact;  /* held for a whole compaction; taken before `append` */
+    struct rollway_share *share; /* NULL unless options.shared; options.read_only is then set */
+    struct rw_file *lock;        /* of a log of its own */
+    uint64_t locked_id;          /* of its directory */
+    struct rw_log_dir *parent;   /* of a partition that is open for writing */
+    struct rw_mutex *compact;    /* held for a whole compaction; taken before `append` */
     struct rw_mutex *append;
     struct rw_cond *grown; /* with `append`: the end moved */
     atomic_uint waiters;   /* cursors that wait for it */
@@ -88,10 +104,18 @@ struct rollway_log {
     struct rw_plain open; /* ... this counts, which runs ahead of the builder (append.c) */
     int64_t epoch;        /* leader epoch of new batches */
     struct rollway_thread flusher, retainer;
+    atomic_int retained;   /* segments deleted that rollway_log_retain() has not reported */
     bool closing;          /* with `append` */
     struct rw_link writer; /* in the list of this process's handles that hold a lock */
     bool is_inherited;     /* by fork(), and so without its lock; with `append` */
 };
+
+/* For a request of a shared handle that carries no batch. */
+RW_MUST static inline int rollway_forward(struct rollway_log *log, struct rollway_request *request,
+                                          int64_t *ret_value)
+{
+    return log->share->call(log, request, (struct rw_slice){0}, ret_value);
+}
 
 /* ---- errors (error.c) ---- */
 
@@ -133,12 +157,22 @@ void rollway_pause(struct rollway_log *log);
 /* Read-only: takes in what the writer did, and what he says about the start. Takes `append`. */
 RW_MUST int rollway_refresh(struct rollway_log *log);
 
+/* Keeps the offsets of a shared handle current, as those of any writer are. If that fails they are
+ * the last known ones, and the next read reports the failure. */
+static inline void rollway_look_if_shared(const struct rollway_log *log)
+{
+    if (log->share)
+        (void)!rollway_refresh(log->share->handle);
+}
+
 /* ---- lock.c ---- */
 
 /* Becomes the only writer: of the log, or of the data directory that it is a partition of. */
 RW_MUST int rollway_lock(struct rollway_log *log, int64_t timeout_ms);
 /* Undoes that for a handle that was inherited by fork(), whose data directory stays open. */
 void rollway_unlock_inherited(struct rollway_log *log);
+/* Whether log->dir still names the directory that this writer has locked. */
+bool rollway_is_locked_directory(const struct rollway_log *log);
 /* Locks another file, and waits for it up to timeout_ms. */
 RW_MUST int rollway_lock_file(struct rollway_log *log, struct rw_file *file, int64_t timeout_ms);
 /* clean: leaves the mark of a data directory. */
@@ -146,9 +180,17 @@ void rollway_unlock(struct rollway_log *log, bool clean);
 
 /* ---- handle.c ---- */
 
-/* Takes the options and the lock, and recovers the log. A failure's words are for the NULL log. */
-RW_MUST int rollway_handle_open(const char *dir, const struct rollway_log_options *options,
-                                struct rollway_log **ret_log);
+/* Takes the options and finds the directory. A failure's words are for the NULL log. */
+RW_MUST int rollway_handle_new(const char *dir, const struct rollway_log_options *options,
+                               struct rollway_log **ret_log);
+/* Takes the lock and recovers the log. */
+RW_MUST int rollway_handle_load(struct rollway_log *log);
+/* The limits that this handle's options set. */
+struct rollway_limits rollway_limits_of(const struct rollway_log *log);
+/* Lets them apply to what a writer does next. `append` is held. */
+void rollway_limits_apply(struct rollway_log *log, const struct rollway_limits *limits);
+/* INVAL for NULL, PERM for a read-only log, LOCKED for a shared one that was inherited. */
+RW_MUST int rollway_check_writable(struct rollway_log *log);
 /* Closes and frees it after a failure, whose words go to the NULL log. Returns code. */
 int rollway_handle_abandon(struct rollway_log *log, int code);
 /* log->log is closed already. */
@@ -177,6 +219,12 @@ static inline void rollway_unlock_compact(struct rollway_log *log)
 /* Writes the records that were gathered in memory. Every change of the files begins with this.
  * `append` is held. */
 RW_MUST int rollway_write_buffer(struct rollway_log *log);
+/* One batch, without a sync. `built`: its header, if this library made it; else it is validated.
+ * `append` is held. */
+RW_MUST int rollway_append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
+                                 const struct rw_batch *built, struct rw_append_info *ret_info);
+/* A shared handle's flush, which has nothing to do if its own records are durable. */
+RW_MUST int rollway_flush_own(struct rollway_log *log);
 /* What a reader of this handle must see first: read-only, what the writer did; else what is
  * gathered. */
 RW_MUST int rollway_catch_up(struct rollway_log *log);
@@ -188,8 +236,6 @@ static inline int64_t rollway_end(const struct rollway_log *log)
 
 /* ---- manage.c ---- */
 
-/* INVAL for NULL, PERM for a read-only log. */
-RW_MUST int rollway_check_writable(struct rollway_log *log);
 /* How often the log was truncated; waits while it is. What was read before it changed may be gone,
  * and what looked damaged may have been cut while it was looked at. */
 unsigned rollway_cuts(struct rollway_log *log);
@@ -212,14 +258,33 @@ uint64_t rollway_fence_known(struct rollway_log *log, const char *reader);
 
 /* ---- readers.c ---- */
 
+/* The lowest committed offset of all named readers; 0 if there is none. */
+RW_MUST int rollway_committed_by_all(struct rollway_log *log, int64_t *ret_offset);
 /* Fences all readers and moves committed offsets above `end` back to it, before those offsets are
  * assigned again. */
 RW_MUST int rollway_rewind_readers(struct rollway_log *log, int64_t end);
 /* For a writer that opens: rewinds if a committed offset is above the end of the log. */
 RW_MUST int rollway_recover_readers(struct rollway_log *log);
 
+/* ---- retention.c ---- */
+
+/* Applies a writer's limits, and adds the segments that it deletes to *deleted. */
+RW_MUST int rollway_retain_within(struct rollway_log *log, const struct rollway_limits *limits,
+                                  atomic_int *deleted);
+/* Applies the handle's own limits, and counts the segments in log->retained. */
+RW_MUST int rollway_retain(struct rollway_log *log);
+
 /* ---- threads.c ---- */
 
+/* The thread blocks all signals. RW_E_LIMIT. */
+RW_MUST int rollway_thread_spawn(pthread_t *ret_id, void *(*run)(void *), void *arg);
 /* Starts the threads that the options ask for: all or none. */
 RW_MUST int rollway_threads_start(struct rollway_log *log);
 void rollway_threads_stop(struct rollway_log *log);
+
+/* ---- unshared.c ---- */
+
+/* Open and close a handle without options.shared. The first takes a new handle, and frees it if it
+ * fails. */
+RW_MUST int rollway_unshared_open(struct rollway_log *log);
+RW_MUST int rollway_unshared_close(struct rollway_log *log);

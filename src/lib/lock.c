@@ -60,15 +60,30 @@ static void close_lock_file(struct rollway_log *log)
     log->lock = NULL;
 }
 
+/* 0: there is no such directory. */
+static uint64_t directory_id(const struct rollway_log *log)
+{
+    struct rw_stat st;
+    return log->env->vfs->ops->stat(log->env->vfs, log->home, &st) ? 0 : st.id;
+}
+
+bool rollway_is_locked_directory(const struct rollway_log *log)
+{
+    return directory_id(log) == log->locked_id;
+}
+
 static int open_lock_file(struct rollway_log *log)
 {
     close_lock_file(log); /* an inherited one */
+    log->locked_id = directory_id(log);
     const int rc = rw_file_lock_in(log->env, log->home, RW_LOCK_NAME, &log->lock);
     if (rc)
         close_lock_file(log);
     if (rc == RW_E_LOCKED)
-        return rollway_fail(log, rc, "%s/%s is locked: another process writes this log", log->home,
-                            RW_LOCK_NAME);
+        return rollway_fail(log, rc,
+                            "%s is locked: another process writes this log; several can write it "
+                            "if all set the option shared",
+                            log->home);
     return rollway_fail_code(log, rc, log->home);
 }
 

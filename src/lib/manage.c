@@ -5,22 +5,32 @@
 
 int64_t rollway_log_start_offset(const struct rollway_log *log)
 {
-    return log ? rw_log_start(log->log) : rollway_fail_null(NULL);
+    if (!log)
+        return rollway_fail_null(NULL);
+    rollway_look_if_shared(log);
+    return rw_log_start(log->log);
 }
 
 int64_t rollway_log_durable_offset(const struct rollway_log *log)
 {
-    return log ? rw_log_durable(log->log) : rollway_fail_null(NULL);
+    if (!log)
+        return rollway_fail_null(NULL);
+    return log->share ? log->share->durable : rw_log_durable(log->log);
 }
 
 uint64_t rollway_log_cut_bytes(const struct rollway_log *log)
 {
-    return log ? rw_log_cut_bytes(log->log) : 0;
+    if (!log)
+        return 0;
+    return log->share ? log->share->cut_bytes : rw_log_cut_bytes(log->log);
 }
 
 uint64_t rollway_log_size(const struct rollway_log *log)
 {
-    return log ? rw_log_bytes(log->log) : 0;
+    if (!log)
+        return 0;
+    rollway_look_if_shared(log);
+    return rw_log_bytes(log->log);
 }
 
 int rollway_log_find_intact(struct rollway_log *log, int64_t offset, int64_t *ret_offset)
@@ -102,19 +112,15 @@ unsigned rollway_cuts(struct rollway_log *log)
     return cuts;
 }
 
-int rollway_check_writable(struct rollway_log *log)
-{
-    if (!log)
-        return rollway_fail_null(NULL);
-    return log->options.read_only ? rollway_fail(log, RW_E_PERM, "the log was opened read-only")
-                                  : RW_OK;
-}
-
 int rollway_log_truncate(struct rollway_log *log, int64_t offset)
 {
     int rc = rollway_check_writable(log);
     if (rc)
         return rc;
+    if (log->share)
+        return rollway_fail(log, RW_E_UNSUPPORTED,
+                            "a shared log cannot be truncated: close it in all processes, and open "
+                            "it without the option shared");
     rollway_lock_compact(log);
     rollway_lock_append(log);
     rc = rollway_write_buffer(log);

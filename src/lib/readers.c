@@ -196,3 +196,33 @@ int rollway_recover_readers(struct rollway_log *log)
     return rc ? rollway_fail_code(log, rc, "rewinding committed offsets")
               : rollway_fence_generation(log, &log->fence.at_open);
 }
+
+struct lowest {
+    struct rollway_log *log;
+    int64_t offset;
+};
+
+/* A reader without a valid commit may need every record. */
+static int lower_to_reader(void *arg, const char *name)
+{
+    struct lowest *lowest = arg;
+    struct rw_path path;
+    int64_t offset = 0;
+    if (!rw_reader_is_file_name(name))
+        return RW_OK;
+    int rc = rw_path_join(&path, lowest->log->dir, name, NULL);
+    if (!rc)
+        rc = load(lowest->log, path.s, &offset);
+    lowest->offset = rw_min(lowest->offset, offset);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rollway_fail_code(lowest->log, rc, path.s);
+}
+
+int rollway_committed_by_all(struct rollway_log *log, int64_t *ret_offset)
+{
+    struct rw_vfs *vfs = log->env->vfs;
+    struct lowest lowest = {.log = log, .offset = INT64_MAX};
+    const int rc = vfs->ops->list(vfs, log->dir, lower_to_reader, &lowest);
+    if (!rc)
+        *ret_offset = lowest.offset == INT64_MAX ? 0 : lowest.offset;
+    return rc;
+}

@@ -1,6 +1,6 @@
 /*
- * The library's threads: one flushes for ROLLWAY_DURABLE_INTERVAL, and one applies retention for
- * retention_check_ms. They are separate because retention waits for a running compaction, which
+ * The library's threads: one flushes for ROLLWAY_DURABLE_INTERVAL, and one applies retention.
+ * They are separate because retention waits for a running compaction, which
  * must not delay a flush.
  */
 #include "lib/lib.h"
@@ -22,7 +22,9 @@ static void *flusher_thread(void *arg)
         int rc = rollway_write_buffer(log);
         rollway_unlock_append(log);
         if (!rc)
-            (void)rollway_fail_code(log, rw_log_flush(log->log, NULL), "flushing");
+            (void)rollway_fail_code(
+                log, log->share ? rollway_flush_own(log) : rw_log_flush(log->log, NULL),
+                "flushing");
         rollway_lock_append(log);
     }
     rollway_unlock_append(log);
@@ -35,15 +37,26 @@ static void *retainer_thread(void *arg)
     struct rw_sync *sync = log->env->sync;
     for (bool closing = false; !closing;) {
         /* An I/O error takes the log offline. Any other failure is retried, finally by close. */
-        const int rc = rollway_log_retain(log, NULL);
+        const int rc = rollway_retain(log);
         rollway_lock_append(log);
-        if (!log->closing && (rc || !rw_log_is_too_large(log->log, INT64_MAX)))
+        if (!log->closing && (rc || log->share || !rw_log_is_too_large(log->log, INT64_MAX)))
             (void)sync->wait(sync, log->retainer.wake, log->append,
                              log->options.retention_check_ms * 1000);
         closing = log->closing;
         rollway_unlock_append(log);
     }
     return NULL;
+}
+
+int rollway_thread_spawn(pthread_t *ret_id, void *(*run)(void *), void *arg)
+{
+    /* The thread inherits this mask, so it never receives a signal meant for the program. */
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    const int error = pthread_create(ret_id, NULL, run, arg);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return error ? RW_E_LIMIT : RW_OK;
 }
 
 static int start_thread(struct rollway_log *log, struct rollway_thread *thread,
@@ -53,13 +66,7 @@ static int start_thread(struct rollway_log *log, struct rollway_thread *thread,
     const int rc = sync->cond_new(sync, &thread->wake);
     if (rc)
         return rc;
-    /* The thread inherits this mask, so it never receives a signal meant for the program. */
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int error = pthread_create(&thread->id, NULL, run, log);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (!error)
+    if (rollway_thread_spawn(&thread->id, run, log) == RW_OK)
         return RW_OK;
     sync->cond_free(sync, thread->wake);
     thread->wake = NULL;
@@ -71,7 +78,7 @@ int rollway_threads_start(struct rollway_log *log)
     int rc = RW_OK;
     if (log->options.durability == ROLLWAY_DURABLE_INTERVAL)
         rc = start_thread(log, &log->flusher, flusher_thread);
-    if (!rc && log->options.retention_check_ms)
+    if (!rc && log->options.retention_check_ms > 0)
         rc = start_thread(log, &log->retainer, retainer_thread);
     if (!rc)
         return RW_OK;

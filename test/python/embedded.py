@@ -189,6 +189,28 @@ def subclasses() -> None:
             same([(b"a!", b"k"), (b"b!", None)], [r[:2] for r in log.read()])
 
 
+@scenario("a subclass's extend() gets a plain value as it came")
+def subclass_of_bytes() -> None:
+    class Upper(Log):
+        def extend(self, records: Iterable[Any]) -> int:
+            return super().extend(value.upper() for value in records)
+
+    with Upper("upper") as log:
+        same(b"A", next(log.read(log.append(b"a"))).value)
+
+
+@scenario("compact() keeps every record without a key, also over several passes")
+def keyless() -> None:
+    records = [Record(None if n % 5 == 0 else str(n), "k" if n % 2 else None) for n in range(300)]
+    with Log("keyless", segment_bytes=1024, durability="os") as log:
+        for record in records:
+            log.extend([record])
+        for _ in range(2):
+            log.compact(memory_bytes=1000, delete_retention_ms=1)
+            same([*range(0, 300, 2), 299], [record.offset for record in log.read()])
+            time.sleep(0.002)
+
+
 @scenario("Ctrl-C ends the wait for the lock")
 def interrupted() -> None:
     with Log("held"):
@@ -230,6 +252,7 @@ def small_disk(size: str) -> list[str]:
 
 @scenario("a full disk can be drained and filled again", "4m", "")
 @scenario("also a tiny one", "512k", "")
+@scenario("also a shared one", "4m", "shared=True")
 @scenario("also with buffered records", "4m", "durability='os', buffer_bytes=65536")
 def full_disk(size: str, options: str) -> None:
     output_of(f"""

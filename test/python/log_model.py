@@ -1,5 +1,5 @@
 """rollway.Log against a model: a writer in another process, readers of any age, trim, truncation,
-retention, compaction, kills and bit flips. SEEDS=FIRST:COUNT selects other seeds.
+retention, compaction, kills and bit flips; also several writers of a shared log. SEEDS=FIRST:COUNT selects other seeds.
 
 A reader must return every synced record unchanged, or report the batch with the flipped bit and
 continue after it. No offset is assigned twice. A seed fixes every step. Only with SEEDS does a kill
@@ -63,14 +63,18 @@ def corrupt_range(error: Error) -> range:
 
 
 class Model:
-    def __init__(self, directory: Path, seed: int, flips: bool) -> None:
+    def __init__(self, directory: Path, seed: int, flips: bool, writers: int) -> None:
         self.directory, self.random, self.flips = directory, random.Random(seed), flips
         self.compacts = seed % 3 == 0
         self.options = {
             "durability": self.random.choice(["each", "os"]),
             "segment_bytes": self.random.choice([4000, 16_000, 1 << 20]),
             "retention_bytes": 20_000,
+            "retention_check_ms": -1,
+            "shared": writers > 1,
         }
+        self.writers = writers
+        self.others: list[tuple[Connection, Any]] = []  # the writers that wait for their turn
         self.records: list[Record] = []  # by offset
         self.superseded: set[int] = set()  # compaction may have removed them
         self.corrupt: set[int] = set()
@@ -89,6 +93,10 @@ class Model:
         self.writer.start()
         theirs.close()
         return self.receive()[1]
+
+    def switch_writer(self) -> None:
+        self.others.append((self.pipe, self.writer))
+        self.pipe, self.writer = self.others.pop(self.random.randrange(len(self.others)))
 
     def kill_writer(self) -> None:
         self.writer.kill()
@@ -254,9 +262,16 @@ class Model:
         steps = [self.append, self.read] * 5 + [self.follow, self.read_by_writer] * 2
         steps += [self.trim, self.truncate, self.retain, self.compact]
         steps += [self.close, self.kill, self.kill_at_work, self.flip]
+        if self.writers > 1:
+            steps.remove(self.truncate)
         self.start_writer()
         try:
+            while len(self.others) + 1 < self.writers:
+                self.others.append((self.pipe, self.writer))
+                self.start_writer()
             for step in self.random.choices(steps, k=STEPS):
+                if self.others:
+                    self.switch_writer()
                 self.history.append(step.__name__)
                 signal.alarm(int(2 * PATIENCE))
                 step()
@@ -264,6 +279,8 @@ class Model:
         finally:
             signal.alarm(0)
             self.kill_writer()
+            for _, self.writer in self.others:
+                self.kill_writer()
             for reader in self.readers:
                 reader.close()
 
@@ -272,11 +289,11 @@ def time_out(*_: object) -> None:
     raise AssertionError("a reader is stuck")
 
 
-def agrees_with_model(flips: bool) -> None:
+def agrees_with_model(flips: bool, writers: int = 1) -> None:
     signal.signal(signal.SIGALRM, time_out)
     first, count = map(int, os.environ.get("SEEDS", "0:12").split(":"))
     for seed in range(first, first + count):
-        model = Model(Path(in_memory(), "log"), seed, flips)
+        model = Model(Path(in_memory(), "log"), seed, flips, writers)
         try:
             model.run()
         except (AssertionError, EOFError, Error) as error:
@@ -286,4 +303,5 @@ def agrees_with_model(flips: bool) -> None:
 if __name__ == "__main__":
     scenario("readers of any age agree with the model", False)(agrees_with_model)
     scenario("a flipped bit costs one batch, and is reported", True)(agrees_with_model)
+    scenario("three writers of a shared log agree with the model", False, 3)(agrees_with_model)
     main()

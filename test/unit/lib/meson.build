@@ -9,4 +9,5 @@ test('lib/beside', executable('test_lib_beside', 'test_beside.c', dependencies: 
 test('lib/compact', executable('test_lib_compact', 'test_compact.c', dependencies: lib_test), timeout: 300)
 test('lib/lock', executable('test_lib_lock', 'test_lock.c', dependencies: lib_test), timeout: 120)
 test('lib/readers', executable('test_lib_readers', 'test_readers.c', dependencies: lib_test))
+test('lib/shared', executable('test_lib_shared', 'test_shared.c', dependencies: lib_test), timeout: 120)
 test('lib/retention', executable('test_lib_retention', 'test_retention.c', dependencies: lib_test), timeout: 120)

@@ -31,8 +31,8 @@ static void more_keys_than_memory_take_more_passes(void **state)
     assert_int_equal(rollway_log_close(log), 0);
 
     log = open_with(*state, small);
-    assert_int_equal(count_from(log, 0), 10000);
-    assert_int_equal(count_from(log, 10000), 10000);
+    assert_int_equal(count_from(log, 0), 10001);
+    assert_int_equal(count_from(log, 10000), 10001);
     assert_int_equal(rollway_log_truncate(log, 15000), ROLLWAY_E_RANGE);
     assert_int_equal(put(log, "next"), 20001);
     assert_int_equal(rollway_log_truncate(log, 20001), 0);
