@@ -36,7 +36,7 @@ endforeach
 if get_option('b_sanitize') == 'none' and get_option('default_library') != 'static'
   python_env = environment({'PYTHONPATH': meson.project_source_root() / 'python'})
   python_env.set('LD_LIBRARY_PATH', meson.project_build_root() / 'src/lib', meson.project_build_root() / 'src/logger')
-  foreach name, more : {'log': [], 'log_shared': [rollway_exe], 'embedded': [rollway_exe], 'handler': [rollway_exe], 'backend': []}
+  foreach name, more : {'log': [], 'log_shared': [rollway_exe], 'outbox': [rollway_exe], 'embedded': [rollway_exe], 'handler': [rollway_exe], 'backend': []}
     test('python/' + name, python, args: ['-B', files('python' / name + '.py'), more], protocol: 'tap',
       suite: 'plain', env: python_env, depends: [librollway_linked, librollway_logger_linked, python_module], timeout: 240)
   endforeach

@@ -229,6 +229,7 @@ READERS = {
     "failover": cluster, "security": security, "grpc": grpc,
     "kafka-tools": cluster, "volume": cluster,
     "search": search, "indexing": search, "scan": scan, "logger-peers": logger, "stores": stores,
+    "writers": stores,
 }
 # The measurement, its row, and the row's title in the README.
 HEADLINES = (

@@ -11,7 +11,6 @@
 #include <limits.h>
 
 #include "base/mem.h"
-#include "base/order.h"
 
 static void tell_waiters(struct rollway_log *log)
 {
@@ -374,12 +373,13 @@ static int forward_batch(struct rollway_log *log, enum rollway_request_kind kind
     rollway_unlock_append(log);
     int64_t first;
     const int rc = log->share->call(log, &request, batch, &first);
-    rollway_lock_append(log);
-    if (!rc)
-        log->share->appended = rw_max(atomic_load(&log->share->appended), first + (int64_t)count);
-    else if (request.syncs)
+    if (rc && request.syncs) {
+        rollway_lock_append(log);
         log->unflushed = log->options.flush_records - 1; /* due again with the next record */
-    rollway_unlock_append(log);
+        rollway_unlock_append(log);
+    }
+    if (!request.syncs)
+        log->share->has_unsynced = true;
     if (!rc && ret_offset)
         *ret_offset = first;
     return rc;
@@ -494,6 +494,15 @@ int rollway_log_append_batch(struct rollway_log *log, void *batch, size_t size, 
     return rc;
 }
 
+static int forward_flush(struct rollway_log *log)
+{
+    const bool had_unsynced = atomic_exchange(&log->share->has_unsynced, false);
+    const int rc = rollway_forward(log, &(struct rollway_request){.kind = ROLLWAY_FLUSH}, NULL);
+    if (rc && had_unsynced)
+        log->share->has_unsynced = true;
+    return rc;
+}
+
 int rollway_log_flush(struct rollway_log *log)
 {
     int rc = rollway_check_writable(log);
@@ -504,11 +513,11 @@ int rollway_log_flush(struct rollway_log *log)
     log->unflushed = 0;
     rollway_unlock_append(log);
     if (log->share)
-        return rollway_forward(log, &(struct rollway_request){.kind = ROLLWAY_FLUSH}, NULL);
+        return forward_flush(log);
     return rc ? rc : rollway_fail_code(log, rw_log_flush(log->log, NULL), "flush");
 }
 
 int rollway_flush_own(struct rollway_log *log)
 {
-    return log->share->appended > log->share->durable ? rollway_log_flush(log) : RW_OK;
+    return log->share->has_unsynced ? forward_flush(log) : RW_OK;
 }

@@ -58,7 +58,7 @@ struct rollway_share {
     /* Has the host carry out the request. ret_value may be NULL. */
     int (*call)(struct rollway_log *log, struct rollway_request *request, struct rw_slice batch,
                 int64_t *ret_value);
-    _Atomic int64_t appended; /* the offset behind this handle's last record */
+    atomic_bool has_unsynced; /* it has appended without a sync since its last flush */
     _Atomic int64_t durable;  /* as of the last reply */
     uint64_t cut_bytes;
     uint32_t process; /* that opened it */

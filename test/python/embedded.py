@@ -309,6 +309,7 @@ def guide() -> None:
     # The C example reads the log that the Python examples create.
     names = "docs/embedded/python.md", "docs/embedded/guide.md"
     page = "".join(Path(TOP, name).read_text(encoding="utf-8") for name in names)
+    page = re.sub(r"```python\n# app.py\n.*?```", "", page, flags=re.S)  # outbox.py runs it
     examples = re.findall(r"```(python|c)\n(.*?)```\n```text\n(.*?)```", page, re.S)
     same(page.count("```"), 4 * len(examples))
     for language, code, shown in examples:
