@@ -1,7 +1,7 @@
 # os: the only folder with system calls. os_files: files, clocks, random, mutexes, diagnostics; no libuv.
 os_files_lib = static_library('rw_os_files',
   'env.c', 'error.c', 'descriptor.c', 'vfs_posix.c', 'background.c', 'shared.c', 'ticks.c', 'task.c', 'confined.c', 'places.c', 'word.c', 'zone.c', 'loaded.c', 'folder.c', 'attribute.c', 'append_file.c', 'owner.c', 'console.c', 'socket_out.c', 'clock.c', 'rand.c', 'sync_pthread.c', 'diag_stderr.c',
-  'dir_watch.c',
+  'dir_watch.c', 'mapping.c',
   include_directories: inc, dependencies: [base, dep_threads], pic: true)
 os_files = declare_dependency(link_with: os_files_lib, include_directories: inc,
   dependencies: [base, dep_threads])

@@ -382,11 +382,23 @@ static int read_mark(struct rw_log *log, int64_t *mark)
                            : rw_log_read_old_sync_point(log, mark);
 }
 
+/* The open of a standalone log has looked for the mark only if batches are missing (recover.c). */
+static int64_t find_deferred_mark(struct rw_log *log)
+{
+    int64_t mark = log->follow.opened_mark;
+    for (size_t i = log->state.segments_n; log->kind == RW_LOG_STANDALONE && i-- > 0;) {
+        struct rw_segment *s = log->state.segments[i];
+        if (rw_batch_index_raise_mark(log, s, &mark) || s->base <= mark)
+            break;
+    }
+    return rw_min(mark, log->follow.last.end);
+}
+
 int64_t rw_log_marked_end(struct rw_log *log)
 {
     int64_t mark = log->follow.last.end;
     if (log->follow.opened_mark <= mark)
-        return rw_max(log->follow.opened_mark, rw_log_mark_of_lost_segment(log));
+        return rw_max(find_deferred_mark(log), rw_log_mark_of_lost_segment(log));
     return read_mark(log, &mark) ? log->follow.opened_mark : rw_min(mark, log->follow.opened_mark);
 }
 
@@ -437,9 +449,10 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
     int64_t corrupt_end = 0;
     if (!log->read_only)
         return RW_E_INVAL;
-    int rc = args->has_same_files && !rw_file_cache_is_stale(log->files.cache)
-                 ? follow_active(log, args->synced)
-                 : follow_directory(log, args->synced);
+    int rc = args->must_reopen ? reopen_segments(log, args->synced) : RW_OK;
+    if (!rc)
+        rc = args->has_same_files && !rw_log_is_stale(log) ? follow_active(log, args->synced)
+                                                           : follow_directory(log, args->synced);
     const bool is_short =
         (log->kind == RW_LOG_STANDALONE && log->follow.last.end < args->synced) ||
         log->follow.last.end < rw_entry_end_offset(&rw_log_active(log)->batches.last);
@@ -448,6 +461,21 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
     if (!rc)
         publish_bounds(log, args->start, corrupt_end);
     return rc;
+}
+
+bool rw_log_is_stale(const struct rw_log *log)
+{
+    return rw_file_cache_is_stale(log->files.cache);
+}
+
+void rw_log_close_files(struct rw_log *log)
+{
+    const struct rw_segment *s = rw_log_active(log);
+    rw_cached_file_park(s->file);
+    rw_cached_file_park(s->batches.file);
+    rw_cached_file_park(s->offsets.file);
+    rw_cached_file_park(s->times.file);
+    (void)rw_file_cache_close_idle(log->files.cache);
 }
 
 void rw_log_pin_segments(struct rw_log *log, int64_t descriptors)

@@ -35,10 +35,10 @@ static int see_name(void *arg, const char *name)
     l->has_old_labels |= rw_is_old_label(name);
     l->has_lock_file |= strcmp(name, RW_LOCK_NAME) == 0;
     l->has_sync_point |= strcmp(name, RW_OLD_SYNC_POINT_NAME) == 0;
-    if (l->log->read_only)
-        return RW_OK;
     if (strcmp(name, RW_RESUME_NAME) == 0)
         rw_resume_note_file(l->log);
+    if (l->log->read_only)
+        return RW_OK;
     if (rw_name_ends(name, RW_SUFFIX_TMP))
         return rw_file_unlink_in(l->log->env, l->log->dir, name);
     if (!ours)

@@ -305,8 +305,9 @@ static int replace_missing_first(struct recovery *r, int64_t start)
 
 static int raise_recovery_point(struct recovery *r, struct rw_log_open_args *args)
 {
-    const int rc = rw_resume_find(r->log, args->resumes ? INT64_MAX : 0, &r->point);
-    if (rc || args->clean || r->point.offset == 0)
+    const bool resumes = args->resumes || r->verdict.is_standalone;
+    const int rc = rw_resume_find(r->log, resumes ? INT64_MAX : 0, &r->point);
+    if (rc || args->clean || r->log->read_only || r->point.offset == 0)
         return rc;
     if (args->recovery_point < r->point.offset)
         args->recovery_point = r->point.offset;
@@ -364,19 +365,48 @@ static int tidy_listing(struct recovery *r, const struct rw_log_open_args *args)
     return rc ? rc : replace_missing_first(r, args->start_offset);
 }
 
+static int settle_mark(struct recovery *r, struct rw_log_open_args *args, bool reads_entries)
+{
+    int rc = RW_OK;
+    if (reads_entries)
+        rc = raise_mark(r, args);
+    r->opening->mark = args->synced;
+    r->mark = rw_max(rw_max(args->recovery_point, args->synced),
+                     rw_ranges_end(&r->log->state.manifest.damage));
+    return rc;
+}
+
+/* The search for the mark reads the entries of all unsynced batches. A reader needs the mark only
+ * if the last segment ends before its entries do. */
+static int load_end_again_with_mark(struct recovery *r, struct rw_log_open_args *args)
+{
+    struct rw_log *log = r->log;
+    bool is_last;
+    if (log->state.segments_n == 0 ||
+        rw_log_end(log) >= rw_entry_end_offset(&rw_log_active(log)->batches.last))
+        return RW_OK;
+    rw_log_replace_segments(log, log->state.segments_n - 1, 1, NULL);
+    int rc = settle_mark(r, args, true);
+    if (!rc)
+        rc = load_one(r, args, r->dir.bases_n - 1, &is_last);
+    if (!rc)
+        rw_log_set_end(log, rw_log_active(log)->found_end);
+    return rc;
+}
+
 static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
     const bool cleaned = log->state.manifest.kafka_cleaned >= 0;
+    const bool defers_mark = log->read_only && r->verdict.is_standalone;
     int rc = raise_recovery_point(r, args);
     if (!rc && !log->read_only)
         rc = tidy_listing(r, args);
     if (!rc)
-        rc = raise_mark(r, args);
-    r->opening->mark = args->synced;
-    r->mark = rw_max(rw_max(args->recovery_point, args->synced),
-                     rw_ranges_end(&log->state.manifest.damage));
+        rc = settle_mark(r, args, !defers_mark);
     if (!rc)
         rc = load_segments(log, args, r);
+    if (!rc && defers_mark)
+        rc = load_end_again_with_mark(r, args);
     /* A compaction may have run meanwhile. RW_E_NOT_FOUND makes rw_log_open() try again. */
     if (!rc && log->read_only && !rw_log_is_marked_contiguous(log))
         rc = log->state.contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);

@@ -180,6 +180,19 @@ static int rebuild_indexes(struct pass *p)
     return rc ? rc : placed;
 }
 
+/* Timestamps that do not increase get no entries, but a resume point knows the largest so far. */
+static uint64_t take_times_of_point(const struct pass *p, uint64_t known)
+{
+    const struct rw_resume_point *point = p->task->point;
+    if (point->offset == 0 || point->base != p->s->base || point->position <= known)
+        return known;
+    if (point->max_timestamp > p->s->max_timestamp) {
+        p->s->max_timestamp = point->max_timestamp;
+        p->s->max_timestamp_offset = point->max_timestamp_offset;
+    }
+    return point->position;
+}
+
 /* Where the last entries of both indexes are known to tell everything about. The one of times may
  * be older: a writer in another process writes each when its tail is full. */
 static uint64_t known_to(const struct pass *p)
@@ -196,7 +209,8 @@ static uint64_t known_to(const struct pass *p)
         rw_log_locate(p->log, s, s->size, p->task->next_base,
                       s->base + rw_time_entry_decode(entry).relative, &at))
         return 0;
-    return at.at < position ? at.at : position;
+    const uint64_t timed = take_times_of_point(p, at.at);
+    return timed < position ? timed : position;
 }
 
 static int walk_end(struct pass *p)

@@ -41,6 +41,7 @@ struct cached_file {
     struct rw_stat seen; /* of a file that is only read */
     atomic_uint pins;
     atomic_bool is_dirty;
+    atomic_bool is_parked; /* it is active, but not pinned for that */
     bool is_writable, is_active, is_nameless;
 };
 
@@ -162,10 +163,12 @@ static int open_name(const struct cached_file *f, unsigned flags, struct rw_file
     return rc;
 }
 
-/* The id alone does not tell: that of a deleted file is given to the next. */
-static bool is_unchanged(const struct rw_stat *a, const struct rw_stat *b)
+/* The id alone does not tell: that of a deleted file is given to the next. A parked file may have
+ * grown, so the follower compares its last batch instead. */
+static bool is_unchanged(const struct cached_file *f, const struct rw_stat *now)
 {
-    return a->id == b->id && a->size == b->size && a->mtime_ms == b->mtime_ms;
+    return f->seen.id == now->id &&
+           (f->is_parked || (f->seen.size == now->size && f->seen.mtime_ms == now->mtime_ms));
 }
 
 /* Under the mutex. RW_E_AGAIN: it has to be opened. */
@@ -187,7 +190,7 @@ static int open_and_pin(struct cached_file *f)
     if (!opened && !f->is_writable)
         opened = stat_name(f, &now);
     lock(f->cache);
-    if (!opened && !f->is_writable && !is_unchanged(&f->seen, &now))
+    if (!opened && !f->is_writable && !is_unchanged(f, &now))
         opened = RW_E_NOT_FOUND;
     int rc = pin_if_open(f);
     if (rc == RW_E_AGAIN && !opened) {
@@ -347,7 +350,7 @@ static bool file_is_cached(struct rw_file *file, uint64_t at, uint64_t n)
 static void file_close(struct rw_file *file)
 {
     struct cached_file *f = cached(file);
-    f->pins -= f->is_active;
+    f->pins -= f->is_active && !f->is_parked;
     rw_cached_file_discard(file);
     RW_ASSERT(!f->open);
     unref(f->cache);
@@ -407,10 +410,13 @@ uint64_t rw_cached_file_id(struct rw_file *file)
 
 int rw_cached_file_activate(struct rw_file *file)
 {
-    if (!file || cached(file)->is_active)
+    if (!file || (cached(file)->is_active && !cached(file)->is_parked))
         return RW_OK;
     const int rc = rw_cached_file_pin(file, NULL);
-    cached(file)->is_active = rc == RW_OK;
+    if (!rc) {
+        cached(file)->is_active = true;
+        cached(file)->is_parked = false;
+    }
     return rc;
 }
 
@@ -428,7 +434,16 @@ void rw_cached_file_deactivate(struct rw_file *file)
         unlock(f->cache);
     }
     f->is_active = false;
-    rw_cached_file_unpin(file);
+    if (!atomic_exchange(&f->is_parked, false))
+        rw_cached_file_unpin(file);
+}
+
+void rw_cached_file_park(struct rw_file *file)
+{
+    struct cached_file *f = cached(file);
+    RW_ASSERT(!f || !f->is_writable);
+    if (f && f->is_active && !atomic_exchange(&f->is_parked, true))
+        rw_cached_file_unpin(file);
 }
 
 static void set_nameless(struct cached_file *f, bool is_nameless)

@@ -52,6 +52,8 @@ uint64_t rw_cached_file_id(struct rw_file *file);
 /* The pin of the active segment, which is not counted. One thread at a time. */
 RW_MUST int rw_cached_file_activate(struct rw_file *file);
 void rw_cached_file_deactivate(struct rw_file *file);
+/* Gives up that pin for a file that is only read. It may still grow while it is closed. */
+void rw_cached_file_park(struct rw_file *file);
 /* It has been renamed, and lost its stage. */
 void rw_cached_file_placed(struct rw_file *file);
 /* Before its name is taken away. If it is open, it stays so. */

@@ -161,6 +161,8 @@ int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *re
         return RW_OK;
     }
     p->offset = 0;
+    if (log->read_only)
+        return RW_OK;
     const int rc = rw_file_remove_in(log->env, log->dir, RW_RESUME_NAME);
     log->write.resume.has_file = rc != RW_OK;
     return rc;
