@@ -59,6 +59,8 @@ with their defaults.
 
 *rollway_cursor_new*, *rollway_cursor_next*, *rollway_cursor_free*
 	Read records starting at an offset. A record is owned by the cursor and is valid until the next call on that cursor.
+	After a truncation below a cursor, the cursor fails with *ROLLWAY_E_RANGE* or *ROLLWAY_E_FENCED* until it is moved.
+	With _options.map_segments_, a writer's random reads are faster, but an I/O error raises *SIGBUS*.
 
 *rollway_cursor_wait*, *rollway_cursor_seek*, *rollway_cursor_offset*
 	Wait for new records, move to another offset (including past corruption), and return the cursor's offset.

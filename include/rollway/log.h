@@ -32,17 +32,19 @@
  *
  * Descriptors: a log keeps about 30 at most, and a compaction briefly needs 35 more. Old segments
  * are opened on demand, so a read may fail with ROLLWAY_E_LIMIT. Under any durability, a segment is
- * synced once about five newer ones have begun.
+ * synced once about five newer ones have begun. A read-only handle keeps one between calls, and
+ * none of a segment, so it never keeps a deleted segment on the disk.
  *
  * Read-only beside a writer: the handle knows what was in the files when it looked last, which it
  * does when a cursor is at the end, waits, or meets damage, before it rejects an offset, and in
  * refresh, commit, committed, find_time and verify. So start and end are as they were then, and a
  * start inside of a segment is known when the writer has saved it (the library does with each trim,
- * a broker once a minute). What was truncated or trimmed meanwhile is RANGE for a cursor that comes
- * to it; where other records have taken its place they are given. CORRUPT is told when another look
- * finds no truncation, or one hundred in a row. Of truncations that follow each other within
- * milliseconds that look can still miss one (seen once in 180,000 opens): a new handle tells for
- * certain.
+ * a broker once a minute). A cursor may still return removed records that it has read ahead. After
+ * that, it reports a trim or a truncation (see rollway_cursor_next). A broker's own truncations are
+ * the exception: where other records have taken the place, they are given. CORRUPT is told when
+ * another look finds no truncation, or one hundred in a row. Of truncations that follow each other
+ * within milliseconds that look can still miss one (seen once in 180,000 opens): a new handle tells
+ * for certain.
  *
  * C99 and C++ clean. Sources: KIP-98 (record batch v2), KIP-32 (timestamps), KIP-101 and KIP-279
  * (leader epochs).
@@ -80,8 +82,8 @@ enum {
     ROLLWAY_E_LIMIT = -15,
     ROLLWAY_E_TIMEOUT = -16,
     ROLLWAY_E_CLOSED = -18,
-    /* append_batch (FENCED: also commit): what a broker would answer to the producer of the batch
-     */
+    /* append_batch (FENCED: also commit and cursors): what a broker would answer to the producer
+     * of the batch */
     ROLLWAY_E_SEQUENCE = -22,  /* its sequence number does not follow the producer's last one */
     ROLLWAY_E_FENCED = -23,    /* its producer epoch is older than one that is known */
     ROLLWAY_E_TIMESTAMP = -24, /* a timestamp below -1 */
@@ -147,6 +149,9 @@ struct rollway_log_options {
      * and by close, which returns the error if retention fails. segment_bytes and segment_ms then
      * default to at most a quarter of the limits. Requires a writer and at least one limit. */
     int64_t retention_check_ms;
+    /* 1: random reads copy records from mapped segments instead of calling the kernel. An I/O error
+     * then raises SIGBUS. A read-only handle ignores this, because its files may be truncated. */
+    int map_segments;
 };
 
 /* Header of a record. The key is text with its size; the value may be NULL. */
@@ -243,11 +248,13 @@ ROLLWAY_API int rollway_cursor_new(struct rollway_log *log, int64_t offset,
 /* Next record in offset order. 1: *ret_record is set (memory of the cursor, valid until the next
  * call on it). 0: at the end; wait and call again. Negative: an error; CORRUPT names the damaged
  * batch in rollway_log_error(), and rollway_cursor_seek() past it goes on; RANGE: a trim or a
- * truncation took the place away. */
+ * truncation took the place away; FENCED: the log was truncated below the cursor, or its directory
+ * was replaced, and other records have those offsets now. After a truncation below it, the cursor
+ * fails until it is moved with rollway_cursor_seek(). */
 ROLLWAY_API int rollway_cursor_next(struct rollway_cursor *cursor,
                                     struct rollway_record *ret_record);
 /* Waits until there is something to read: 1, or 0 after timeout_ms (-1: no limit). Negative: an
- * error. */
+ * error, also RANGE and FENCED as above. */
 ROLLWAY_API int rollway_cursor_wait(struct rollway_cursor *cursor, int timeout_ms);
 ROLLWAY_API int rollway_cursor_seek(struct rollway_cursor *cursor, int64_t offset);
 ROLLWAY_API int64_t rollway_cursor_offset(const struct rollway_cursor *cursor);

@@ -12,12 +12,25 @@ struct option {
 #define OF_COMPACT(name)  FIELD(struct rollway_compact_options, name)
 
 static const struct option log_options[] = {
-    {OF_LOG(read_only)},       {OF_LOG(must_exist)},           {OF_LOG(durability)},
-    {OF_LOG(flush_records)},   {OF_LOG(flush_interval_ms)},    {OF_LOG(segment_bytes)},
-    {OF_LOG(segment_ms)},      {OF_LOG(index_interval_bytes)}, {OF_LOG(index_bytes)},
-    {OF_LOG(retention_bytes)}, {OF_LOG(retention_ms)},         {OF_LOG(batch_bytes_max)},
-    {OF_LOG(compression)},     {OF_LOG(buffer_bytes)},         {OF_LOG(no_cut)},
-    {OF_LOG(lock_timeout_ms)}, {OF_LOG(retention_check_ms)},   {0},
+    {OF_LOG(read_only)},
+    {OF_LOG(must_exist)},
+    {OF_LOG(durability)},
+    {OF_LOG(flush_records)},
+    {OF_LOG(flush_interval_ms)},
+    {OF_LOG(segment_bytes)},
+    {OF_LOG(segment_ms)},
+    {OF_LOG(index_interval_bytes)},
+    {OF_LOG(index_bytes)},
+    {OF_LOG(retention_bytes)},
+    {OF_LOG(retention_ms)},
+    {OF_LOG(batch_bytes_max)},
+    {OF_LOG(compression)},
+    {OF_LOG(buffer_bytes)},
+    {OF_LOG(no_cut)},
+    {OF_LOG(lock_timeout_ms)},
+    {OF_LOG(retention_check_ms)},
+    {OF_LOG(map_segments)},
+    {0},
 };
 
 static const struct option compact_options[] = {

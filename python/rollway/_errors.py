@@ -35,7 +35,7 @@ class RangeError(Error):
 
 
 class TruncatedError(Error):
-    """commit() was rejected because the log was truncated. Read again from committed()."""
+    """The log was truncated before a commit(), or below an iterator. Read again from committed()."""
 
 
 class NotFoundError(Error):

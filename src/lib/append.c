@@ -31,6 +31,7 @@ static int append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
         /* Saves work after a crash, nothing else: failing costs a longer scan. */
         (void)rollway_fail_code(log, rollway_save_state(log, INT64_MAX),
                                 "saving the recovery point");
+    rollway_save_progress(log);
     if (log->retainer.wake && rw_log_is_too_large(log->log, INT64_MAX))
         log->env->sync->broadcast(log->env->sync, log->retainer.wake);
     tell_waiters(log);
@@ -435,5 +436,5 @@ int rollway_log_flush(struct rollway_log *log)
     int rc = rollway_write_buffer(log);
     log->unflushed = 0;
     rollway_unlock_append(log);
-    return rc ? rc : rollway_fail_code(log, rw_log_flush(log->log, NULL), "flush");
+    return rc ? rc : rollway_fail_code(log, rollway_flush_and_save(log), "flush");
 }

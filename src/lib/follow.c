@@ -1,12 +1,16 @@
 /*
  * A read-only handle beside its writer: refreshing and waiting. While the directory is unchanged,
  * the cost of a refresh does not depend on the number of segments.
+ *
+ * Invariant: between calls, the handle has no file of a segment open. The program may not call
+ * again for hours, and an open file would keep a deleted segment on the disk.
  */
 #include "lib/follow.h"
 
 #include <string.h>
 
 #include "base/order.h"
+#include "lib/record_index.h"
 #include "log/follow/refresh.h"
 
 enum {
@@ -15,8 +19,17 @@ enum {
     WATCH_US = 250 * 1000, /* and still polls this often, for a writer on another host */
     /* Upper bounds of a file system's timestamp resolution, with and without fractions. */
     FINE_TICK_US = 50 * 1000,
-    COARSE_TICK_US = 2100 * 1000
+    COARSE_TICK_US = 2100 * 1000,
+    REFRESH_TRIES = 100
 };
+
+int rollway_start_reading(struct rollway_log *log)
+{
+    int rc = log->options.read_only ? rollway_history_update(log) : rollway_history_open(log);
+    if (rc >= 0)
+        rc = rollway_record_index_new(log);
+    return rollway_fail_code(log, rc, log->dir);
+}
 
 static int reload_checkpoints(struct rollway_log *log)
 {
@@ -41,28 +54,79 @@ static bool has_same_files(struct rollway_log *log)
     const int rc = log->env->vfs->ops->stat(log->env->vfs, log->dir, &st);
     const int64_t now = rw_mono_us(log->env->clock);
     if (rc || st.id != listed->id || st.mtime_ms != listed->mtime_ms)
-        *listed = (struct rollway_listed){.id = st.id, .mtime_ms = st.mtime_ms, .seen_us = now};
+        *listed = (struct rollway_listed){st.id, st.mtime_ms, now, false, listed->must_reopen};
     if (listed->is_valid)
         return true;
     listed->is_valid = now - listed->seen_us > (st.mtime_ms % 1000 ? FINE_TICK_US : COARSE_TICK_US);
     return false;
 }
 
-int rollway_refresh(struct rollway_log *log)
+/* The history is read before the segments, so that no truncation falls between the two unseen. */
+static int follow_history(struct rollway_log *log)
 {
-    rollway_lock_append(log);
+    struct rw_log_open_args unused = {0};
+    const int change = rollway_history_update(log);
+    if (change <= ROLLWAY_UNCHANGED)
+        return change;
+    log->listed = (struct rollway_listed){.must_reopen = true};
+    return change == ROLLWAY_REPLACED ? rollway_load_state(log, &unused) : RW_OK;
+}
+
+static int follow_writer(struct rollway_log *log)
+{
+    const unsigned rewinds = rw_log_rewinds(log->log);
+    int rc = follow_history(log);
     const bool is_same = has_same_files(log);
     /* Checkpoints are replaced by a rename, but a partition has them in another directory. */
-    int rc = is_same && !log->is_partition ? RW_OK : reload_checkpoints(log);
+    if (!rc && (!is_same || log->is_partition))
+        rc = reload_checkpoints(log);
     if (!rc)
-        rc = rw_log_follow(log->log, &(struct rw_refresh_args){.start = log->saved_start,
-                                                               .synced = log->saved_point,
-                                                               .has_same_files = is_same});
+        rc = rw_log_follow(log->log,
+                           &(struct rw_refresh_args){.start = log->saved_start,
+                                                     .synced = log->saved_point,
+                                                     .has_same_files = is_same,
+                                                     .must_reopen = log->listed.must_reopen});
+    if (log->listed.must_reopen || rw_log_rewinds(log->log) != rewinds)
+        atomic_fetch_add(&log->cuts, 2);
     if (rc)
         log->listed.is_valid = false;
-    atomic_store(&log->cuts, 2 * rw_log_rewinds(log->log));
+    else
+        log->listed.must_reopen = false;
+    return rc;
+}
+
+static void close_files(struct rollway_log *log)
+{
+    if (!log->keeps_files)
+        rw_log_close_files(log->log);
+}
+
+int rollway_refresh(struct rollway_log *log)
+{
+    int rc, tries = 0;
+    rollway_lock_append(log);
+    /* The writer may delete a segment just before it is opened. */
+    do
+        rc = follow_writer(log);
+    while (rc == RW_E_NOT_FOUND && ++tries < REFRESH_TRIES);
+    close_files(log);
     rollway_unlock_append(log);
     return rollway_fail_code(log, rc, "refresh");
+}
+
+int rollway_end_reading(struct rollway_log *log)
+{
+    if (!log->options.read_only)
+        return RW_OK;
+    rollway_lock_append(log);
+    close_files(log);
+    const int change = rollway_history_check(log);
+    /* Files that are kept open outlast their directory too. */
+    const bool is_current =
+        (change == ROLLWAY_UNCHANGED || (change == RW_E_NOT_FOUND && log->keeps_files)) &&
+        !log->listed.must_reopen && !rw_log_is_stale(log->log);
+    rollway_unlock_append(log);
+    return is_current ? RW_OK : rollway_refresh(log);
 }
 
 int rollway_log_refresh(struct rollway_log *log)
@@ -86,7 +150,7 @@ void rollway_pause(struct rollway_log *log)
 }
 
 int rollway_wait_for_writer(struct rollway_log *log, struct rollway_waiter *waiter, int64_t offset,
-                            int64_t until_us)
+                            unsigned cuts, int64_t until_us)
 {
     int64_t now = rw_mono_us(log->env->clock);
     if (waiter->offset != offset || !waiter->since_us) {
@@ -99,7 +163,7 @@ int rollway_wait_for_writer(struct rollway_log *log, struct rollway_waiter *wait
         const bool watches = !was_woken && now < until_us && now - waiter->since_us >= IDLE_US &&
                              rw_os_dir_watch_arm(&waiter->watch, log->dir);
         const int rc = rollway_refresh(log);
-        const bool has_more = rw_log_end(log->log) > offset;
+        const bool has_more = rw_log_end(log->log) > offset || atomic_load(&log->cuts) != cuts;
         if (rc || has_more || now >= until_us)
             return rc ? rc : has_more;
         const int64_t us = rw_min(until_us - now, watches ? WATCH_US : POLL_US);

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/order.h"
+#include "lib/record_index.h"
 #include "log/format/checkpoint.h"
 #include "log/datadir/journal.h"
 #include "log/format/close_mark.h"
@@ -124,6 +125,8 @@ void rollway_handle_free(struct rollway_log *log)
     rw_builder_deinit(&log->builder);
     rw_free(log->headers);
     rw_free(log->fence.fetches);
+    rollway_record_index_free(log);
+    rw_file_close(log->history.anchor);
     if (log->grown)
         sync->cond_free(sync, log->grown);
     if (log->append)
@@ -244,6 +247,8 @@ static int open_log(struct rollway_log *log)
     if (!rc)
         rc = args.read_only ? rollway_fence_generation(log, &log->fence.at_open)
                             : rollway_lock(log, log->options.lock_timeout_ms);
+    if (!rc)
+        rc = rollway_start_reading(log);
     if (!rc)
         rc = rollway_load_state(log, &args);
     if (rc)

@@ -13,6 +13,7 @@
 #include "batch/batch.h"
 #include "batch/plain.h"
 #include "env/env.h"
+#include "lib/history.h"
 #include "log/datadir/inventory.h"
 #include "log/log.h"
 #include "log/format/path.h"
@@ -42,6 +43,7 @@ struct rollway_listed {
     uint64_t id;
     int64_t mtime_ms, seen_us;
     bool is_valid;
+    bool must_reopen; /* the history has changed since the segments were opened */
 };
 
 /* The generations that a handle's readers know (fence.c). With `append`. */
@@ -82,6 +84,9 @@ struct rollway_log {
     /* Of `home`. It is emptied after each use, since it may list 100,000 other partitions. */
     struct rw_inventory inventory;
     struct rollway_listed listed;
+    struct rollway_history history;
+    struct rollway_record_index *records;
+    bool keeps_files; /* read-only: they stay open between calls, and so outlast a deletion */
     struct rollway_fence fence;
     int64_t unflushed; /* records since the last flush (COUNT) */
     bool buffering;    /* the builder holds records that are not in the file yet: so many as ... */
@@ -120,6 +125,10 @@ RW_MUST int rollway_load_state(struct rollway_log *log, struct rw_log_open_args 
  * power cut must not leave less of an older one, or what was trimmed would come back, and damage be
  * cut off. */
 RW_MUST int rollway_save_state(struct rollway_log *log, int64_t below);
+/* Keeps the scan after a crash short. Call it after appends and flushes. `append` is held. */
+void rollway_save_progress(struct rollway_log *log);
+/* rw_log_flush() and then that. It takes `append`. */
+RW_MUST int rollway_flush_and_save(struct rollway_log *log);
 /* After everything was closed cleanly. */
 RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
 
@@ -129,9 +138,14 @@ RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
  * also when no truncation was heard of: what he takes back and writes again the same is none. It is
  * looked at so many times more, a millisecond apart, before it is believed. */
 enum { ROLLWAY_DOUBTS_MAX = 5 };
+/* Prepares what cursors need. It comes after the lock, and before the segments are opened. */
+RW_MUST int rollway_start_reading(struct rollway_log *log);
 void rollway_pause(struct rollway_log *log);
 /* Read-only: takes in what the writer did, and what he says about the start. Takes `append`. */
 RW_MUST int rollway_refresh(struct rollway_log *log);
+/* A call that has read segments ends with this. A read-only handle closes them, and refreshes if
+ * the writer has truncated or replaced any. Takes `append`. */
+RW_MUST int rollway_end_reading(struct rollway_log *log);
 
 /* ---- lock.c ---- */
 

@@ -1,6 +1,7 @@
 /* Positions, search by time, truncation and verification. */
 #include "lib/lib.h"
 
+#include "lib/record_index.h"
 #include "log/compact/compact.h"
 
 int64_t rollway_log_start_offset(const struct rollway_log *log)
@@ -27,8 +28,12 @@ int rollway_log_find_intact(struct rollway_log *log, int64_t offset, int64_t *re
 {
     if (!log || !ret_offset)
         return rollway_fail_null(log);
-    return rollway_fail_code(log, rw_log_skip_damage(log->log, offset, ret_offset),
-                             "searching for intact records");
+    int64_t intact;
+    const int found = rw_log_skip_damage(log->log, offset, &intact);
+    const int rc = rollway_end_reading(log);
+    if (!found && !rc)
+        *ret_offset = intact;
+    return rc ? rc : rollway_fail_code(log, found, "searching for intact records");
 }
 
 /* Was the log truncated since rollway_cuts() said `cuts`? Then what was found may be neither
@@ -83,11 +88,18 @@ static int cut(struct rollway_log *log, int64_t offset)
     int rc = rollway_save_state(log, batch_start(log, offset));
     if (!rc)
         rc = rollway_rewind_readers(log, offset);
+    if (!rc)
+        rc = rollway_history_begin(log, offset);
     if (rc)
         return rc;
     atomic_fetch_add(&log->cuts, 1);
+    rollway_record_index_unmap(log, INT64_MAX);
     rc = rw_log_truncate_records(log->log, offset);
+    const int noted = rollway_history_end(log);
     atomic_fetch_add(&log->cuts, 1);
+    log->env->sync->broadcast(log->env->sync, log->grown);
+    if (!rc)
+        rc = noted;
     /* Until now, a reader could fetch its offset and read the old records again. */
     return rc ? rc : rollway_rewind_readers(log, offset);
 }
@@ -167,6 +179,8 @@ int rollway_log_verify(struct rollway_log *log, struct rollway_verify_result *re
         rollway_lock_compact(log);
         rc = rw_log_verify(log->log, &v);
         rollway_unlock_compact(log);
+        const int ended = rollway_end_reading(log);
+        rc = rc ? rc : ended;
         again = false;
         if (!rc && v.bad_batches)
             rc = cut_since(log, cuts, &again);

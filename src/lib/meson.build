@@ -2,6 +2,7 @@
 # library (visibility and version script).
 lib_sources = files('error.c', 'place.c', 'lock.c', 'state.c', 'fence.c', 'reserve.c', 'reader_file.c', 'follow.c', 'handle.c',
   'append.c', 'readers.c', 'manage.c', 'cursor.c', 'retention.c', 'compact.c', 'threads.c', 'open.c')
+lib_sources += files('history.c', 'mappings.c', 'record_index.c', 'cursor_load.c')
 lib_deps = [log, os_files, dep_threads]
 lib_map = meson.current_source_dir() / 'rollway.map'
 lib_objects = static_library('rw_lib', lib_sources, include_directories: inc, dependencies: lib_deps,

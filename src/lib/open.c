@@ -3,15 +3,13 @@
 
 static int start_writer(struct rollway_log *log)
 {
-    int rc = RW_OK;
     log->epoch = rw_log_latest_epoch(log->log);
     if (log->epoch < 0)
         log->epoch = 0;
     log->builder.codec = (enum rw_codec)log->options.compression;
     rw_builder_reset(&log->builder, 0);
-    /* What survived a crash in the page cache only becomes durable now, as was promised. */
-    if (log->options.durability == ROLLWAY_DURABLE_EACH)
-        rc = rollway_fail_code(log, rw_log_flush(log->log, NULL), "making the log durable");
+    /* What survived a crash counts as durable from now on, and the next recovery skips it. */
+    int rc = rollway_fail_code(log, rollway_flush_and_save(log), "making the log durable");
     if (!rc)
         rc = rollway_recover_readers(log);
     if (!rc)
@@ -50,7 +48,7 @@ int rollway_log_close(struct rollway_log *log)
     }
     int64_t end = rw_log_end(log->log);
     if (!rc && writer)
-        rc = rw_log_flush(log->log, NULL);
+        rc = rollway_flush_and_save(log);
     const bool is_durable = !rc;
     if (!rc && writer)
         rc = rollway_save_state(log, INT64_MAX);

@@ -19,9 +19,14 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "lib/record_index.h"
 #include "log/format/checkpoint.h"
 #include "log/format/close_mark.h"
 #include "log/format/path.h"
+#include "log/read/position.h"
+#include "log/write/resume_advance.h"
+
+enum { SCANNED_SEGMENT_BYTES_MAX = 1 << 20 };
 
 /* ---- checkpoints ---- */
 
@@ -69,8 +74,17 @@ static int save_lines(struct rollway_log *log, int64_t point, int64_t end)
     return rc ? rc : remove_own(log);
 }
 
+/* A mapping would keep a deleted segment on the disk. Every deletion and compaction is saved. */
+static void unmap_deleted(struct rollway_log *log)
+{
+    rollway_record_index_unmap(log, rw_log_is_contiguous(log->log)
+                                        ? rw_log_segment_base(log->log, rw_log_start(log->log))
+                                        : INT64_MAX);
+}
+
 int rollway_save_state(struct rollway_log *log, int64_t below)
 {
+    unmap_deleted(log);
     int64_t point = rw_log_recovery_point(log->log), end = rw_log_end(log->log);
     if (point > below)
         point = below;
@@ -80,6 +94,23 @@ int rollway_save_state(struct rollway_log *log, int64_t below)
     return rc ? rc
               : write_checkpoint(log, RW_CHECKPOINT_LOG_START, rw_log_start(log->log),
                                  &log->saved_start);
+}
+
+void rollway_save_progress(struct rollway_log *log)
+{
+    /* Without a point, recovery scans more. Small segments need none. */
+    if (log->config.segment_bytes > SCANNED_SEGMENT_BYTES_MAX)
+        (void)!rw_resume_advance(log->log);
+}
+
+int rollway_flush_and_save(struct rollway_log *log)
+{
+    const int rc = rw_log_flush(log->log, NULL);
+    rollway_lock_append(log);
+    if (!log->is_inherited)
+        rollway_save_progress(log);
+    rollway_unlock_append(log);
+    return rc;
 }
 
 /* ---- the mark of a clean close ---- */

@@ -22,7 +22,7 @@ static void *flusher_thread(void *arg)
         int rc = rollway_write_buffer(log);
         rollway_unlock_append(log);
         if (!rc)
-            (void)rollway_fail_code(log, rw_log_flush(log->log, NULL), "flushing");
+            (void)rollway_fail_code(log, rollway_flush_and_save(log), "flushing");
         rollway_lock_append(log);
     }
     rollway_unlock_append(log);

@@ -129,9 +129,15 @@ class Model:
         if lowest < len(self.records):
             del self.records[self.random.randrange(lowest, len(self.records)):]
             self.call("truncate", len(self.records))
-            self.follower = None
             for reader in self.readers:
                 reader.find_time(0)  # until it refreshes, a reader may return the old records
+            if self.follower and self.follower[1] > len(self.records):
+                self.append()
+                try:
+                    raise AssertionError(f"a follower skipped to {next(self.follower[0])}")
+                except Error as error:
+                    assert "was truncated to offset" in str(error), error
+                self.follower = None
 
     def retain(self) -> None:
         if self.call("retain"):

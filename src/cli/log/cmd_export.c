@@ -134,6 +134,7 @@ static int run_export(struct rw_cli *cli)
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
     if (!log)
         return exit_code;
+    log->keeps_files = true;
     rw_log_pin_segments(log->log, rw_os_files_max() - SPARE_DESCRIPTORS);
     struct rw_uncommitted hidden = {.unstable = INT64_MAX};
     struct rw_client_err err = {0};

@@ -230,7 +230,7 @@ static void a_cursor_beside_truncations_sees_no_damage(void **state)
             bad += record.offset != at;
             at = record.offset + 1;
         }
-        bad += rc != 0 && rc != ROLLWAY_E_RANGE;
+        bad += rc != 0 && rc != ROLLWAY_E_RANGE && rc != ROLLWAY_E_FENCED;
         rollway_cursor_free(c);
     }
     pthread_join(thread, NULL);

@@ -87,8 +87,8 @@ static void *watch_bounds(void *arg)
     return NULL;
 }
 
-/* From the start to the end. RANGE: the writer took away what was to be read next. False: what is
- * there looks damaged to this log. */
+/* From the start to the end. RANGE, FENCED: the writer took away what was to be read next. False:
+ * what is there looks damaged to this log. */
 static bool read_through(struct rollway_log *log)
 {
     struct rollway_cursor *c;
@@ -103,7 +103,8 @@ static bool read_through(struct rollway_log *log)
         memcpy(text, r.value, r.value_size < sizeof(text) ? r.value_size : sizeof(text) - 1);
         assert_int_equal(strtoll(text, NULL, 10), r.offset);
     }
-    if (rc != ROLLWAY_E_RANGE && rc != ROLLWAY_OK && rc != ROLLWAY_E_CORRUPT)
+    if (rc != ROLLWAY_E_RANGE && rc != ROLLWAY_E_FENCED && rc != ROLLWAY_OK &&
+        rc != ROLLWAY_E_CORRUPT)
         fail_msg("%s", rollway_log_error(log));
     rollway_cursor_free(c);
     return rc != ROLLWAY_E_CORRUPT;
