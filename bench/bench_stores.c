@@ -5,8 +5,8 @@
  *
  * What is promised is the same on both sides: "synced" is on the disk when the call returns,
  * otherwise the kernel has it. Only "gathered" promises less than its peer: up to 64 KiB are in
- * memory. Reads find their records cached. Synced cases count by the clock, the others by processor
- * time.
+ * memory. Reads find their records cached, and random reads have read each record once before.
+ * Synced cases count by the clock, the others by processor time.
  */
 #include <pthread.h>
 #include <stdatomic.h>
@@ -40,7 +40,7 @@ static char value[2048];
 struct load {
     const char *name;
     size_t count, size; /* of the records of one append */
-    bool synced, gathered;
+    bool synced, gathered, mapped;
     int more_threads;
     size_t read_count; /* of the records of one read; 0: the appends are measured */
 };
@@ -58,6 +58,13 @@ static const struct load loads[] = {
     {"scan of 1000 x 100 B", .count = 1000, .size = 100, .read_count = RECORDS_READ},
     {"random read of 1 x 100 B", .count = 1, .size = 100, .read_count = 1},
     {"random read of 1000 x 100 B", .count = 1000, .size = 100, .read_count = 1},
+    {"random read of 1 x 100 B, mapped", .count = 1, .size = 100, .read_count = 1, .mapped = true},
+    {"random read of 1000 x 100 B, mapped", .count = 1000, .size = 100, .read_count = 1,
+     .mapped = true},
+    {"scan of 37 x 700 B", .count = 37, .size = 700, .read_count = RECORDS_READ},
+    {"random read of 37 x 700 B", .count = 37, .size = 700, .read_count = 1},
+    {"random read of 37 x 700 B, mapped", .count = 37, .size = 700, .read_count = 1,
+     .mapped = true},
 };
 
 struct store {
@@ -87,7 +94,8 @@ static void ours_open(struct store *p, const char *dir, const struct load *load)
     const struct rollway_log_options options = {.size = sizeof(options),
                                                 .durability = load->synced ? ROLLWAY_DURABLE_EACH
                                                                            : ROLLWAY_DURABLE_OS,
-                                                .buffer_bytes = load->gathered ? 64 << 10 : 0};
+                                                .buffer_bytes = load->gathered ? 64 << 10 : 0,
+                                                .map_segments = load->mapped};
     struct rollway_log *log;
     struct rollway_cursor *cursor;
     if (rollway_log_open(dir, &options, &log))
@@ -377,6 +385,8 @@ static double rate_of(struct store *store, const struct work *w, double seconds)
     store->open(store, dir, load);
     for (uint64_t first = 0; load->read_count && first < RECORDS_READ; first += load->count)
         store->append(store, first, load->count, load->size);
+    for (uint64_t first = 0; load->read_count == 1 && first < RECORDS_READ; first++)
+        bench_use(store->read(store, first, 1));
     struct run run = {store, load, bench_now() + seconds, PTHREAD_MUTEX_INITIALIZER, 0};
     const double start = seconds_spent(load);
     if (load->read_count)
@@ -436,7 +446,7 @@ int main(int argc, char **argv)
          .close = lmdb_close,
          .has_one_writer = true,
 #endif
-         .ratios = {60, 0, 1.8, 0, 0, 1.5}},
+         .ratios = {60, 0, 1.8, 0, 0, 1.5, 0, 1 / 1.5, 1 / 0.9, 0, 1 / 4.0, 2, 2}},
         {.name = "RocksDB",
 #ifdef HAVE_ROCKSDB
          .open = rocks_open,
