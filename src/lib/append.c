@@ -35,6 +35,7 @@ int rollway_append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
         /* Saves work after a crash, nothing else: failing costs a longer scan. */
         (void)rollway_fail_code(log, rollway_save_state(log, INT64_MAX),
                                 "saving the recovery point");
+    rollway_save_progress(log);
     if (log->retainer.wake && rw_log_is_too_large(log->log, INT64_MAX))
         log->env->sync->broadcast(log->env->sync, log->retainer.wake);
     tell_waiters(log);
@@ -514,7 +515,7 @@ int rollway_log_flush(struct rollway_log *log)
     rollway_unlock_append(log);
     if (log->share)
         return forward_flush(log);
-    return rc ? rc : rollway_fail_code(log, rw_log_flush(log->log, NULL), "flush");
+    return rc ? rc : rollway_fail_code(log, rollway_flush_and_save(log), "flush");
 }
 
 int rollway_flush_own(struct rollway_log *log)

@@ -6,6 +6,9 @@
 #include "base/mem.h"
 #include "log/segment/scan.h"
 
+/* The next host has to check and sync all unsynced records while the writers wait. */
+enum { UNSYNCED_BYTES_MAX = 64 << 20 };
+
 struct call {
     struct rollway_log *writer;
     struct rollway_service *service;
@@ -84,8 +87,12 @@ static int serve_append(struct call *c)
         return rollway_fail(c->writer, RW_E_CLOSED,
                             "the process that was writing them has died, and so has the next one");
     }
-    if (rc || !c->request.syncs)
+    if (rc)
         return rc;
+    if (!c->request.syncs &&
+        (c->service->unsynced_bytes += c->request.batch_bytes) < UNSYNCED_BYTES_MAX)
+        return RW_OK;
+    c->service->unsynced_bytes = 0;
     return rollway_fail_code(c->writer,
                              rollway_cohort_sync(&c->service->cohort, c->writer, c->result.value),
                              "making a record durable");

@@ -10,6 +10,7 @@ struct rollway_service {
     struct rollway_log *writer;
     struct rollway_term term;
     struct rollway_cohort cohort;
+    atomic_size_t unsynced_bytes;
 };
 
 /* Returns when the connection has ended. Any number of threads may call it at once. */
