@@ -2,7 +2,7 @@
 # library (visibility and version script).
 lib_sources = files('error.c', 'place.c', 'lock.c', 'mappings.c', 'record_index.c', 'state.c', 'fence.c', 'reserve.c',
   'history.c', 'reader_file.c', 'follow.c', 'handle.c',
-  'append.c', 'readers.c', 'manage.c', 'cursor.c', 'retention.c', 'compact.c', 'threads.c', 'term.c', 'unshared.c',
+  'append.c', 'readers.c', 'manage.c', 'cursor_load.c', 'cursor.c', 'retention.c', 'compact.c', 'threads.c', 'term.c', 'unshared.c',
   'cohort.c', 'share_serve.c', 'share_host.c', 'share_client.c', 'open.c')
 lib_deps = [log, os_files, dep_threads]
 lib_map = meson.current_source_dir() / 'rollway.map'
