@@ -1,8 +1,8 @@
 /*
- * Floating point into text, whatever the locale of the program says. Most numbers that people log
- * have few digits and are found by trying decimals: m / 10^k is rounded once when m < 2^53 and k <=
- * 22, so equality proves that these digits read back as the number. The others go through snprintf
- * and strtod, of which only the digits are taken.
+ * Floating point into text, whatever the locale of the program says. A double gets the first of
+ * %.15g, %.16g and %.17g that reads back as the same number. From 1e-10 to 1e15 those digits are
+ * computed in integers. Other numbers go through snprintf and strtod, of which only the digits are
+ * taken.
  */
 #include "logger/format/out.h"
 
@@ -10,30 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "logger/format/digits.h"
 
-static const double powers[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-                                1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+static const double powers[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9};
 static const uint64_t integers[] = {1,      10,      100,      1000,      10000,
                                     100000, 1000000, 10000000, 100000000, 1000000000};
-
-static bool put_short(struct rw_lg_out *o, double v)
-{
-    uint64_t scale = 1;
-    for (unsigned k = 1; k < 16; k++) {
-        double t = v * powers[k];
-        scale *= 10;
-        if (t >= 1e15)
-            return false;
-        uint64_t m = (uint64_t)(t + 0.5);
-        if ((double)m / powers[k] == v) {
-            rw_lg_put_uint(o, m / scale);
-            rw_lg_put_char(o, '.');
-            rw_lg_put_digits(o, m % scale, k);
-            return true;
-        }
-    }
-    return false;
-}
 
 /* As %.<precision>g would arrange these digits. */
 static void arrange(struct rw_lg_out *o, const char *digits, int n, int exponent, int precision)
@@ -59,6 +40,87 @@ static void arrange(struct rw_lg_out *o, const char *digits, int n, int exponent
         rw_lg_put(o, digits, (size_t)exponent + 1);
         rw_lg_put_char(o, '.');
         rw_lg_put(o, digits + exponent + 1, (size_t)(n - exponent - 1));
+    }
+}
+
+/* A number times 10^k, in units of its 17th digit. */
+struct scaled {
+    uint64_t whole, fraction; /* the latter in units of 2^-64 */
+    uint64_t least, most;     /* the integers that are nearer to it than to any other double */
+};
+
+static inline uint64_t power_of_five(int k)
+{
+    static const uint64_t fives[] = {1, 5, 25, 125, 625, 3125, 15625, 78125};
+    static const uint64_t fives_by_8[] = {1, 390625, 152587890625, 59604644775390625};
+    return fives_by_8[(unsigned)k / 8] * fives[(unsigned)k % 8];
+}
+
+/* m * 2^e * 10^k is m * 5^k / 2^shift, and the next double is 5^k / 2^shift away, or half of that
+ * below a power of two. No integer lies midway, because 5^k is odd. For put_exact(), k <= 27 and
+ * 1 <= shift <= 60. */
+static inline struct scaled scale(uint64_t m, int e, int k)
+{
+    const uint64_t gap = power_of_five(k), below = m & (m - 1) ? gap / 2 : gap / 4;
+    const unsigned shift = (unsigned)(-e - k) & 63;
+    const unsigned __int128 product = (unsigned __int128)m * gap;
+    return (struct scaled){.whole = (uint64_t)(product >> shift),
+                           .fraction = (uint64_t)product << (64 - shift),
+                           .least = (uint64_t)((product - below - 1) >> shift) + 1,
+                           .most = (uint64_t)((product + gap / 2) >> shift)};
+}
+
+/* Rounds half to even as printf does, to the first of 15, 16 and 17 digits that reads back. It has
+ * no branches, since measured numbers make them unpredictable. */
+static inline uint64_t round_digits(struct scaled s)
+{
+    const uint64_t by_15 = (s.whole + 50) / 100 * 100; /* a tie is too far away to read back */
+    const uint64_t by_16 = (s.whole + 4 + ((s.fraction != 0) | (s.whole / 10 & 1))) / 10 * 10;
+    const uint64_t by_17 = s.whole + ((s.fraction | (s.whole & 1)) > UINT64_C(1) << 63);
+    const uint64_t longer = by_16 - s.least <= s.most - s.least ? by_16 : by_17;
+    return by_15 - s.least <= s.most - s.least ? by_15 : longer;
+}
+
+/* Sixteen digits that are not all 0, without the zeros at their end. */
+static inline void put_decimals(struct rw_lg_out *o, uint64_t decimals)
+{
+    const uint64_t first = rw_lg_eight_digits((uint32_t)(decimals / RW_LG_NINE_DIGITS));
+    const uint64_t last = rw_lg_eight_digits((uint32_t)(decimals % RW_LG_NINE_DIGITS));
+    char text[16];
+    rw_lg_write_digits(rw_lg_write_digits(text, first, 0), last, 0);
+    rw_lg_put(o, text, (last ? 16U : 8U) - (unsigned)__builtin_clzll(last ? last : first) / 8);
+}
+
+/* For 1e-10 <= v < 1e15, if it is no integer. */
+static void put_exact(struct rw_lg_out *o, double v)
+{
+    const uint64_t one = UINT64_C(1) << 52, e16 = UINT64_C(10000000000000000);
+    uint64_t bits;
+    memcpy(&bits, &v, sizeof(bits));
+    const uint64_t m = (bits & (one - 1)) | one;
+    const int e = (int)(bits >> 52) - 1075;
+    int exponent = (e + 52) * 1233 >> 12; /* 1233 / 4096 is log10(2); it may be one too low */
+    struct scaled s = scale(m, e, 16 - exponent);
+    if (s.most >= 10 * e16) /* it has 18 digits, or is rounded up to them */
+        s = scale(m, e, 16 - ++exponent);
+    const uint64_t digits = round_digits(s);
+    if (exponent >= 0) {
+        /* The product wraps around, but the difference is below 10^16. */
+        rw_lg_put_uint(o, (uint64_t)v);
+        rw_lg_put_char(o, '.');
+        put_decimals(o, (digits * power_of_five(exponent) << exponent) - (uint64_t)v * e16);
+        return;
+    }
+    if (exponent >= -4)
+        rw_lg_put(o, "0.000", (unsigned)(1 - exponent));
+    rw_lg_put_char(o, (char)('0' + digits / e16));
+    if (exponent < -4 && digits % e16)
+        rw_lg_put_char(o, '.');
+    if (digits % e16)
+        put_decimals(o, digits % e16);
+    if (exponent < -4) {
+        rw_lg_put_lit(o, "e-");
+        rw_lg_put_digits(o, (unsigned)-exponent, 2);
     }
 }
 
@@ -92,7 +154,9 @@ void rw_lg_put_double(struct rw_lg_out *o, double v)
         rw_lg_put_lit(o, "inf");
     else if (v < 1e15 && (double)(uint64_t)v == v)
         rw_lg_put_uint(o, (uint64_t)v);
-    else if (v < 1e-4 || v >= 1e15 || !put_short(o, v))
+    else if (v >= 1e-10 && v < 1e15)
+        put_exact(o, v);
+    else
         put_long(o, v);
 }
 

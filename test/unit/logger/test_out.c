@@ -111,6 +111,43 @@ static void doubles(void **state)
     assert_string_equal(said(), "nan-inf");
 }
 
+static void assert_as_printf(double v)
+{
+    char want[64];
+    begin();
+    rw_lg_put_double(&out, v);
+    model_double(want, sizeof(want), v);
+    assert_string_equal(said(), want);
+}
+
+static void assert_neighbours_as_printf(double v)
+{
+    for (int i = 0; i < 8; i++)
+        v = nextafter(v, 0);
+    for (int i = 0; i < 17; i++, v = nextafter(v, INFINITY))
+        assert_as_printf(v);
+}
+
+/* The range in which the digits are computed in integers, and both of its ends. */
+static void measured_doubles(void **state)
+{
+    (void)state;
+    for (int e = -40; e <= 55; e++)
+        assert_neighbours_as_printf(ldexp(1, e));
+    for (int e = -12; e <= 17; e++)
+        assert_neighbours_as_printf(pow(10, e));
+    for (int i = 0; i < 100000; i++) {
+        const uint64_t m = random_bits() >> 11 | UINT64_C(1) << 52;
+        const int e = (int)(random_bits() % 92) - 38 - 52;
+        const unsigned zeros = (unsigned)(random_bits() % 53); /* these make ties */
+        char decimal[32];
+        assert_as_printf(ldexp((double)m, e));
+        assert_as_printf(ldexp((double)(m >> zeros << zeros), e));
+        snprintf(decimal, sizeof(decimal), "%.*e", i % 16, ldexp((double)m, e));
+        assert_as_printf(strtod(decimal, NULL));
+    }
+}
+
 static const char *float_text(float f)
 {
     double d = (double)f;
@@ -369,9 +406,11 @@ static void locales(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(integers),    cmocka_unit_test(doubles), cmocka_unit_test(floats),
-        cmocka_unit_test(halves),      cmocka_unit_test(times),   cmocka_unit_test(escapes),
-        cmocka_unit_test(logfmt),      cmocka_unit_test(locales), cmocka_unit_test(forms_of_java),
+        cmocka_unit_test(integers),         cmocka_unit_test(doubles),
+        cmocka_unit_test(measured_doubles), cmocka_unit_test(floats),
+        cmocka_unit_test(halves),           cmocka_unit_test(times),
+        cmocka_unit_test(escapes),          cmocka_unit_test(logfmt),
+        cmocka_unit_test(locales),          cmocka_unit_test(forms_of_java),
         cmocka_unit_test(summer_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
