@@ -46,8 +46,13 @@ in _f_ are available.
 *rollway_log_packed*(logger, level, strings, size)
 	For language bindings, which build messages and keys at run time. _strings_ is a sequence of NUL-terminated strings: the
 	logger name to display, file, line, function and message, followed by the key and value of at most 64 fields. A value begins
-	with _s_ if the rest is text, or with _j_ if the rest is JSON, which is not validated. If _logger_ is NULL, the name in
-	_strings_ selects the level and appenders, and the call is not safe in a signal handler.
+	with _s_ if the rest is text, or with _j_ if the rest is JSON, which is not validated. The value _l_ is not a field, and marks the
+	message as a finished line. A file, console or memory appender without a format setting writes such a message unchanged. If
+	_logger_ is NULL, the name in _strings_ selects the level and appenders, and the call is not safe in a signal handler.
+
+*rollway_write_packed*(logger, level, strings, size)
+	Like *rollway_log_packed*, but a call at *write.level* or above writes its line itself if all appenders are local files. This
+	function is not safe in a signal handler.
 
 *rollway_every*(ms, level, message, ...), *rollway_everyf*
 	Log at most once per interval from this call site. The field _suppressed_ of the next line counts the skipped calls.
@@ -111,15 +116,17 @@ in _f_ are available.
 	Reopens log files that have been moved. File appenders also detect this automatically within a second.
 
 *rollway_logger_flush*(timeout_ms)
-	Waits until all previously logged lines are written.
+	Waits until all previously logged lines are written. Returns ROLLWAY_E_IO if lines were lost since the previous flush, and
+	otherwise ROLLWAY_E_TIMEOUT if lines are still waiting.
 
 *rollway_logger_close*(timeout_ms)
-	Flushes, then stops the background threads. Returns the number of lines that could not be written in time. Those lines are
-	written when the program restarts.
+	Flushes, then stops the background threads. Returns the number of lines lost since the start, plus the number that could not
+	be written in time. The latter are written when the program restarts.
 
 *rollway_logger_finish*()
 	Performs the flush that normally runs at *exit*(3), for a program that is about to call *\_exit*(2). It waits for pending
-	lines as long as their destination makes progress every two seconds, and then waits for brokers.
+	lines as long as their destination makes progress every two seconds, and then waits for brokers. It reports lost lines on
+	standard error.
 
 *rollway_logger_finish_on*(signal)
 	If this signal, for example SIGTERM, has its default action, delays that action by up to two seconds to write pending lines.
@@ -170,9 +177,12 @@ The program is killed, crashes, or calls *\_exit*(2):
 The program crashes after *rollway_fatal*():
 	All lines are in the log file, because calls at *write.level* or above return only after their line is written.
 
+A destination is slow:
+	Calls wait when the buffers are full, and no line is lost.
+
 A destination is unavailable:
 	Lines wait in the library's journal, a buffer shared by the appenders (*journal.bytes*). Lines for a broker wait in a spool
-	on disk (*spool.bytes*).
+	on disk (*spool.bytes*). When these are full, the oldest lines are dropped, and flush and close report the loss.
 
 The power fails:
 	Lines survive if the operating system had written them to disk, or if the appender's *sync* setting had forced that. The ring
@@ -196,8 +206,9 @@ _ROLLWAY\_LOG="level=debug; appender.file.path=/tmp/x.log"_. Defaults are shown 
 *write.level* (fatal; error if all appenders are consoles)
 	Calls at this level or above return only after their line is written. _off_ disables this.
 
-*overflow*, *overflow.*_level_ (drop; error and above: block 100ms)
-	The action when a ring buffer is full: _drop_, _drop\_oldest_, _block_, or _block_ with a timeout.
+*overflow*, *overflow.*_level_ (breaker)
+	The action when a ring buffer is full: _drop_, _drop\_oldest_, _block_, _block_ with a timeout, or _breaker_, which waits
+	as long as the library makes progress.
 
 *ring.bytes* (1MiB), *memory.bytes* (256MiB), *journal.bytes* (16MiB)
 	The size of one ring buffer, of all ring buffers, and of the journal that holds lines for the slowest appender.
@@ -226,7 +237,7 @@ _ROLLWAY\_LOG="level=debug; appender.file.path=/tmp/x.log"_. Defaults are shown 
 	These apply to every appender. *level* is the minimum level, and *loggers* selects loggers by name. *format* is logfmt, json,
 	a pattern or a formatter's name. *site* adds the file and line, and *thread* adds the thread. *overflow*, which can be set
 	per level, is the action when this appender's backlog fills the journal: drop_oldest, drop, block, block with a timeout, or
-	breaker.
+	breaker (the default), which blocks until the circuit breaker opens.
 
 *consumers* (1)
 	The number of threads that format records under high load. The order of lines is preserved.
@@ -234,6 +245,9 @@ _ROLLWAY\_LOG="level=debug; appender.file.path=/tmp/x.log"_. Defaults are shown 
 *breaker.failures* (5), *breaker.pause* (5s)
 	The number of consecutive failures that opens the appender's circuit breaker, and the maximum delay between retries while it
 	is open. A broker appender counts failures to send.
+
+*breaker.timeout* (5s)
+	How long a full journal waits for a destination that accepts nothing, before the circuit breaker opens.
 
 *colour*, *color* (auto)
 	Whether levels are coloured: always, never or auto.

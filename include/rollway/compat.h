@@ -75,8 +75,10 @@ static inline int zlog_init_from_string(const char *settings)
     options.settings = settings;
     return rollway_logger_start(&options) == 0 ? 0 : -1;
 }
+/* It has no result, so it waits for a slow destination and reports lost lines as exit() does. */
 static inline void zlog_fini(void)
 {
+    rollway_logger_finish();
     (void)rollway_logger_close(5000);
 }
 ROLLWAY_API char *rollway_zlog_get_mdc(const char *key);

@@ -1,5 +1,5 @@
 /*
- * rollway/logger.h - logging for applications that must neither wait for their log nor lose a line.
+ * rollway/logger.h - logging for applications that need fast calls and every line.
  *
  *     rollway_logger_start(NULL);                                  standard error, logfmt, INFO
  *     rollway_info("order accepted", "user", uid, "total", 12.5, "ip", ip);
@@ -12,6 +12,9 @@
  * otherwise): when the process is killed, they stay. What was logged in the last milliseconds, and
  * is not in the file yet, is written when the same application is started again; `rollway logger
  * rescue` shows it before.
+ *
+ * A call that finds its ring full waits while the destinations work. Lines are dropped only when
+ * one fails or hangs for longer than the buffers last. Flush and close report that.
  *
  * Fields are pairs of a key (a string literal) and a value; the value's type is known to the
  * compiler: integers, floating point, bool, char, text (`char *`, NULL allowed), pointers,
@@ -127,12 +130,18 @@ ROLLWAY_API void rollway_vlog(const struct rollway_logger *logger, int level, co
 /* For other languages, whose message and keys are made at run time. `strings` are `size` bytes of
  * strings that each end with a NUL: the logger's name as the line shows it, file, line (in
  * decimal), function and message; then the key and the value of each field. A value begins with 's'
- * if the rest is text, and with 'j' if it is a value of JSON, which is not checked. What exceeds 64
- * fields or 60 KiB is cut, and the line carries "truncated".
+ * if the rest is text, and with 'j' if it is a value of JSON, which is not checked. The value "l"
+ * makes no field: it says that the message is a finished line, which a file, console or memory
+ * appender without a format of its own writes as it is. What exceeds 64 fields or 60 KiB is cut,
+ * and the line carries "truncated".
  * With `logger` NULL, the name in `strings` decides level and appenders, and nothing is kept of it.
  * Such a call takes a lock, and is not for signal handlers. */
 ROLLWAY_API void rollway_log_packed(const struct rollway_logger *logger, int level,
                                     const char *strings, size_t size);
+/* The same, but a call that has to wait for its line (write.level) writes the line itself if all
+ * appenders are local files, which is cheaper. Not for signal handlers. */
+ROLLWAY_API void rollway_write_packed(const struct rollway_logger *logger, int level,
+                                      const char *strings, size_t size);
 
 /* True when a record of this level would be taken: for arguments that are expensive to compute. */
 #ifdef __cplusplus
@@ -201,14 +210,18 @@ ROLLWAY_API int rollway_logger_reload_on(int signal_number);
  * within a second.) */
 ROLLWAY_API void rollway_logger_reopen(void);
 /* Waits until what this process logged before the call was written by every appender (and synced,
- * where one is set to), at most timeout_ms (-1: without limit). TIMEOUT. */
+ * where one is set to), at most timeout_ms (-1: without limit). IO: lines were lost since the last
+ * flush. Otherwise TIMEOUT: lines still wait, as on a full disk. rollway_logger_error() has the
+ * details. */
 ROLLWAY_API int rollway_logger_flush(int timeout_ms);
-/* Flushes, ends the threads, takes the rings away. Returns how many records were not written
- * because the time was over: they stay in the file of the rings and are written when the
- * application is started again, but for those that a full journal had pushed out into memory. */
+/* Flushes, ends the threads, takes the rings away. 0: every line since the start was written.
+ * Otherwise it returns how many were lost, plus how many were not written because the time was
+ * over. The latter stay in the file of the rings and are written when the application is started
+ * again, but for those that a full journal had pushed out into memory. */
 ROLLWAY_API int64_t rollway_logger_close(int timeout_ms);
 /* Does what exit() does, for a program that is about to call _exit(): waits for the lines as long
- * as their destination takes some every two seconds, and then for brokers. The logger runs on. */
+ * as their destination takes some every two seconds, and then for brokers. Lost lines are reported
+ * on standard error. The logger runs on. */
 ROLLWAY_API void rollway_logger_finish(void);
 /* If this signal (SIGTERM) has its default action, it first waits up to two seconds until the lines
  * are written and brokers have them. One that the program handles or ignores, now or later, is left

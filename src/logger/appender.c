@@ -371,7 +371,8 @@ static void drop_written_lines(struct rw_lg_appender *a, size_t n)
     }
     memmove(a->text, a->text + n, a->n - n);
     a->n -= n;
-    a->lines -= lines < a->lines ? lines : a->lines;
+    lines = lines < a->lines ? lines : a->lines; /* a finished line may have several line ends */
+    a->lines -= lines;
     a->orphans -= lines < a->orphans ? lines : a->orphans;
     count_written(a, lines, n);
 }
@@ -511,6 +512,12 @@ static void pause_writing(struct rw_lg_appender *a)
     a->pause_ns = now + (share > least ? share : least);
 }
 
+static void note_sink_losses(struct rw_lg_appender *a)
+{
+    if (a->sink->ops->lost)
+        atomic_store(&a->sink_lost, a->sink->ops->lost(a->sink));
+}
+
 static int64_t write_what_is_due(struct rw_lg_appender *a, uint64_t want)
 {
     int64_t now = rw_os_mono_ns();
@@ -527,6 +534,7 @@ static int64_t write_what_is_due(struct rw_lg_appender *a, uint64_t want)
     } else if (!write_lines(a, now, all, &more))
         return retry_at(a);
     sync_chunk(a, all);
+    note_sink_losses(a);
     if (all && a->n == 0 && !a->unsynced)
         atomic_store(&a->flushed, a->upto);
     if (a->wrote_ns)
@@ -544,6 +552,7 @@ int64_t rw_lg_appender_step(struct rw_lg_appender *a, uint64_t want)
     int64_t next = write_what_is_due(a, want), end_by = atomic_load(&a->end_by_ns);
     if (end_by) {
         a->sink->ops->before_end(a->sink, end_by);
+        note_sink_losses(a);
         atomic_store(&a->end_by_ns, 0);
     }
     atomic_store_explicit(&a->in_chunk, a->sink->ops->lines ? a->lines : a->pending,

@@ -1,8 +1,8 @@
 /*
  * An appender: reads the journal from where it stands, keeps what it is for, formats it and hands
  * it to its sink in chunks. Each has a thread of its own (or, in sync mode, is run by the calls),
- * so that one that fails or waits holds up no other. When it falls so far behind that the journal
- * is full, the policy of each level says what happens (journal_full.c). After failures in a row its
+ * so that one that fails or waits holds up no other until the journal is full. Then the policy of
+ * each level says what happens (journal_full.c). After failures in a row its
  * breaker opens: attempts become rare, one at a time, until one succeeds.
  */
 #pragma once
@@ -29,6 +29,7 @@ struct rw_lg_appender_options {
     int64_t wait_ns[RW_LG_LEVELS];              /* for BLOCK; -1: without limit */
     int64_t breaker_failures;                   /* in a row that open the breaker */
     int64_t breaker_pause_ms;                   /* most between two attempts */
+    int64_t breaker_timeout_ms; /* that a full journal waits for it without progress */
     struct rw_lg_format format;
 };
 
@@ -45,6 +46,12 @@ struct rw_lg_appender_counts {
 struct rw_lg_kept {
     char *p;
     size_t at, n, cap;
+};
+
+/* What the collector has seen of an appender that fills the journal; under the process's `lock`. */
+struct rw_lg_stall {
+    uint64_t progress;
+    int64_t looked_ns, stalled_ns;
 };
 
 struct rw_lg_appender {
@@ -89,6 +96,8 @@ struct rw_lg_appender {
     _Atomic uint64_t kept_records;
     _Atomic uint64_t in_chunk; /* `lines`, or an event that is pending; for others */
     struct rw_lg_appender_counts counts;
+    _Atomic uint64_t sink_lost; /* a copy of the sink's lost(), which may wait for a disk */
+    struct rw_lg_stall stall;
     uint64_t told[RW_LG_LEVELS]; /* of counts.dropped; by the collector */
     int told_state;
     _Atomic uint64_t flushed; /* everything up to this position is written and synced */
@@ -104,6 +113,10 @@ void rw_lg_appender_deinit(struct rw_lg_appender *a);
 int64_t rw_lg_appender_step(struct rw_lg_appender *a, uint64_t want);
 /* Failed and dropped ones (stats.c). */
 uint64_t rw_lg_appender_gave_up(const struct rw_lg_appender *a);
+/* The same without those that the program's callback has rejected, of which the program knows. */
+uint64_t rw_lg_appender_lost(const struct rw_lg_appender *a);
+/* Bytes that the destination has taken, also of a chunk that is being written (stats.c). */
+uint64_t rw_lg_appender_written_bytes(const struct rw_lg_appender *a);
 /* A line of the record behind the others; and those of a piece, which is empty then
  * (consumers.c). */
 void rw_lg_appender_take(struct rw_lg_appender *a, const struct rw_lg_entry *e);
@@ -124,6 +137,8 @@ static inline uint64_t rw_lg_appender_next_to_read(const struct rw_lg_appender *
 /* The journal is full: by its policies gives up records so that `room` bytes behind the journal's
  * head are free. False: it waits, or is busy reading. */
 bool rw_lg_appender_drop(struct rw_lg_appender *a, uint64_t room);
+/* The breaker is open, too, while the destination hangs. With the process's `lock` held. */
+enum rw_lg_breaker_state rw_lg_appender_breaker(const struct rw_lg_appender *a);
 /* The oldest record that was kept; NULL: none. `lock` is held. It is valid until the lock is given
  * back. */
 const struct rw_lg_entry *rw_lg_kept_next(struct rw_lg_appender *a);

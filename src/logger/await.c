@@ -165,10 +165,11 @@ void rw_lg_await_written(struct rw_lg_ring *r)
      * meanwhile. */
     const struct rw_lg_shared *h = rw_lg_header(&rw_lg_caller.map);
     uint64_t end = atomic_load(&r->head);
+    const bool may_write = rw_lg_self.may_write && r->index; /* ring 0 is a signal handler's */
     leave_ring(r);
     if (atomic_load(&rw_lg_now.sync))
         rw_lg_write_now();
-    else
+    else if (!may_write || !rw_lg_try_write_now())
         atomic_fetch_and(&rw_lg_await.appenders,
                          ~await_ring(h, r, end, INT64_MAX, rw_os_mono_ns() + PATIENCE_NS));
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include "base/order.h"
 #include "base/properties.h"
 #include "base/trim.h"
 #include "base/units.h"
@@ -22,10 +23,8 @@ void rw_lg_config_init(struct rw_lg_config *c)
     c->poll_us = 1000;
     c->metrics_ms = 15000;
     c->write_level = -1; /* by the appenders */
-    for (int i = 0; i < RW_LG_LEVELS; i++) {
-        c->overflow[i] = i >= ROLLWAY_ERROR ? RW_LG_BLOCK : RW_LG_DROP_NEW;
-        c->wait_ns[i] = 100000000;
-    }
+    for (int i = 0; i < RW_LG_LEVELS; i++)
+        c->overflow[i] = RW_LG_BREAKER;
 }
 
 /* Also by the names of syslog and of other loggers: who asks for "critical" must not be left
@@ -143,8 +142,7 @@ static int read_level_rule(struct reader *r, struct rw_str key, struct rw_str na
     return rc;
 }
 
-/* "drop", "drop_oldest", "block", "block 100ms", for one level or all; and "breaker" of
- * appenders. */
+/* "drop", "drop_oldest", "block", "block 100ms" or "breaker", for one level or all. */
 static int read_overflow(struct reader *r, struct rw_str key, struct rw_str level_name,
                          struct rw_str value, struct rw_lg_appender_options *o)
 {
@@ -152,7 +150,7 @@ static int read_overflow(struct reader *r, struct rw_str key, struct rw_str leve
     int64_t wait_ms = -1;
     if (rw_str_is(value, "drop_oldest"))
         overflow = RW_LG_DROP_OLD;
-    else if (o && rw_str_is(value, "breaker"))
+    else if (rw_str_is(value, "breaker"))
         overflow = RW_LG_BREAKER;
     else if (rw_str_is(value, "block"))
         overflow = RW_LG_BLOCK;
@@ -162,10 +160,8 @@ static int read_overflow(struct reader *r, struct rw_str key, struct rw_str leve
         overflow = RW_LG_BLOCK;
     else if (!rw_str_is(value, "drop"))
         return wrong_value(r, key, value,
-                           o ? "drop, drop_oldest, block, block with a time, as in \"block "
-                               "100ms\", or breaker"
-                             : "drop, drop_oldest, block, or block with a time, as in \"block "
-                               "100ms\"");
+                           "drop, drop_oldest, block, block with a time, as in \"block 100ms\", "
+                           "or breaker");
     int level = level_name.n > 0 ? rw_lg_level_parse(level_name) : 0;
     if (level < 0 || level >= ROLLWAY_OFF)
         return wrong(r, key, "no such level");
@@ -257,9 +253,10 @@ static struct rw_lg_config_appender *appender(struct rw_lg_config *c, struct rw_
     a->o.consumers = 1;
     a->o.flush_level = ROLLWAY_ERROR;
     for (int i = 0; i < RW_LG_LEVELS; i++)
-        a->o.overflow[i] = RW_LG_DROP_OLD;
+        a->o.overflow[i] = RW_LG_BREAKER;
     a->o.breaker_failures = 5;
     a->o.breaker_pause_ms = 5000;
+    a->o.breaker_timeout_ms = 5000;
     return a;
 }
 
@@ -359,6 +356,8 @@ static int read_appender_policy(struct reader *r, struct rw_str key, struct rw_s
         return read_colour(r, key, value, a);
     if (rw_str_is(s, "breaker.pause"))
         return read_ms(r, key, value, &a->o.breaker_pause_ms);
+    if (rw_str_is(s, "breaker.timeout"))
+        return read_ms(r, key, value, &a->o.breaker_timeout_ms);
     if (!rw_str_is(s, "breaker.failures"))
         return keep_setting(r, key, s, value, a);
     int rc = read_count(r, key, value, &a->o.breaker_failures);
@@ -513,6 +512,18 @@ static int default_write_level(const struct rw_lg_config *c)
     return ROLLWAY_ERROR;
 }
 
+/* A call outwaits every appender's breaker, and a child's search for a new writer. */
+static void set_breaker_waits(struct rw_lg_config *c)
+{
+    enum { MARGIN_MS = 3000 };
+    int64_t ms = 0;
+    for (unsigned i = 0; i < c->n_appenders; i++)
+        ms = rw_max(ms, c->appenders[i].o.breaker_timeout_ms);
+    for (int i = 0; i < RW_LG_LEVELS; i++)
+        if (c->overflow[i] == RW_LG_BREAKER)
+            c->wait_ns[i] = (ms + MARGIN_MS) * 1000000;
+}
+
 int rw_lg_config_finish(struct rw_lg_config *c, struct rw_err *ret_err)
 {
     if (c->n_appenders == 0) {
@@ -524,6 +535,7 @@ int rw_lg_config_finish(struct rw_lg_config *c, struct rw_err *ret_err)
         struct rw_lg_config_appender *a = &c->appenders[i];
         if (!a->type[0])
             return rw_err_set(ret_err, RW_E_INVAL, "appender.%s.type is missing", a->o.name);
+        const bool has_format = a->format[0] || a->site || a->thread;
         if (!a->format[0])
             snprintf(a->format, sizeof(a->format), "%s",
                      strcmp(a->type, "broker") == 0 ? "json" : "logfmt");
@@ -541,7 +553,9 @@ int rw_lg_config_finish(struct rw_lg_config *c, struct rw_err *ret_err)
             return rw_err_set(ret_err, rc, "appender.%s: %s", a->o.name, err.text);
         a->o.format.site = a->site;
         a->o.format.thread = a->thread;
+        a->o.format.keeps_lines = !has_format && a->o.format.kind == RW_LG_LOGFMT;
     }
+    set_breaker_waits(c);
     if (c->write_level < 0)
         c->write_level = default_write_level(c);
     c->ring_bytes = power_of_two(c->ring_bytes);

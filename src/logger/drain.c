@@ -1,9 +1,7 @@
 /* The flush at the end of a program: it waits for a slow destination, but not for a stalled one. */
-#include <string.h>
 #include "base/order.h"
 #include "logger/last_signal.h"
 #include "logger/process.h"
-#include "os/console.h"
 #include "os/word.h"
 
 enum { LOOK_NS = 10000000 };
@@ -14,13 +12,6 @@ struct drain {
     uint64_t written[RW_LG_APPENDERS];
     bool is_behind;
 };
-
-/* A slow reader takes minutes for one chunk of the console. */
-static uint64_t written_by(const struct rw_lg_appender *a)
-{
-    const bool is_console = strcmp(a->sink->ops->type, "console") == 0;
-    return is_console ? rw_os_console_written() : atomic_load(&a->counts.bytes);
-}
 
 /* Whether an appender that is behind has written since the last look. */
 static bool has_moved(struct rw_lg_engine *e, struct drain *d, bool has_asked)
@@ -33,7 +24,7 @@ static bool has_moved(struct rw_lg_engine *e, struct drain *d, bool has_asked)
     d->is_behind = false;
     for (unsigned i = 0; i < e->n_appenders; i++) {
         const struct rw_lg_appender *a = &e->appenders[i];
-        const uint64_t written = written_by(a);
+        const uint64_t written = rw_lg_appender_written_bytes(a);
         if (atomic_load(&a->flushed) >= d->upto)
             continue;
         d->is_behind = true;

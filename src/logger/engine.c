@@ -15,10 +15,12 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "logger/await.h"
+#include "logger/last_signal.h"
 #include "logger/process.h"
 #include "logger/sink/memory.h"
 #include "logger/spool/ship_thread.h"
 #include "os/confined.h"
+#include "os/console.h"
 #include "os/task.h"
 #include "os/ticks.h"
 #include "os/word.h"
@@ -104,14 +106,51 @@ bool rw_lg_has_logger(void)
     return has;
 }
 
+static uint64_t all_lost(const struct rw_lg_engine *e)
+{
+    const struct rw_lg_lost lost = rw_lg_lost(e);
+    return lost.by_calls + lost.by_appenders;
+}
+
+/* Why a flush has not ended in time. */
+static int explain_timeout(const struct rw_lg_engine *e, struct rw_err *err)
+{
+    RW_LG_NO_LAST_SIGNAL;
+    int rc = rw_err_set(err, RW_E_TIMEOUT, "some appender has not written everything in time");
+    pthread_mutex_lock(&rw_lg_process.lock);
+    for (unsigned i = 0; i < e->n_appenders; i++) {
+        const struct rw_lg_appender *a = &e->appenders[i];
+        if (atomic_load(&a->breaker_state) != RW_LG_CLOSED)
+            rc = rw_err_set(err, RW_E_TIMEOUT, "appender %s cannot write, and its lines wait: %s",
+                            a->o.name, rw_code_text(atomic_load(&a->counts.last_error)));
+    }
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    return rc;
+}
+
+/* Like fsync(2), it reports each loss once. */
+static int flush_and_report(struct rw_lg_engine *e, int64_t deadline, struct rw_err *err)
+{
+    const int rc = rw_lg_flush(e, deadline);
+    const uint64_t lost = all_lost(e), before = e->lost_at_flush;
+    e->lost_at_flush = lost;
+    if (lost > before)
+        return rw_err_set(err, RW_E_IO, "%llu lines were lost since the last flush",
+                          (unsigned long long)(lost - before));
+    return rc ? explain_timeout(e, err) : RW_OK;
+}
+
 int rollway_logger_flush(int timeout_ms)
 {
+    if (rw_lg_self.collects)
+        return set_last_error(RW_E_TIMEOUT, "a callback or formatter cannot wait for its own line");
     RW_OS_NOT_CANCELLED;
+    struct rw_err err = {.text = ""};
     int64_t deadline = deadline_of(timeout_ms);
     pthread_mutex_lock(&rw_lg_process.admin);
-    int rc = rw_lg_running() ? rw_lg_flush(rw_lg_running(), deadline) : RW_OK;
+    int rc = rw_lg_running() ? flush_and_report(rw_lg_running(), deadline, &err) : RW_OK;
     pthread_mutex_unlock(&rw_lg_process.admin);
-    return rc ? set_last_error(rc, "some appender has not written everything in time") : RW_OK;
+    return rc ? rw_lg_fail(rc, &err) : RW_OK;
 }
 
 /* Drops are logged only every ten seconds otherwise. The notice needs a second flush. */
@@ -202,6 +241,20 @@ static void in_child(void)
     rw_lg_reserve_rings(e);
 }
 
+/* Nobody gets a result at exit. Standard error may be the destination that hangs. */
+static void report_losses_at_end(struct rw_lg_engine *e)
+{
+    char line[80];
+    size_t written;
+    const uint64_t lost = all_lost(e);
+    if (lost <= e->lost_at_end || rw_os_is_confined())
+        return;
+    e->lost_at_end = lost;
+    const int n = snprintf(line, sizeof(line), "rollway logger: %llu lines were lost\n",
+                           (unsigned long long)lost);
+    (void)!rw_os_console_write(2, line, (size_t)n, LAST_WAIT_NS / 1000000, &written);
+}
+
 /* A program that ends without rollway_logger_close(): what other threads log from now on is for the
  * next start, and so is what a stalled destination has not taken. */
 static void finish_without_close(struct rw_lg_engine *e)
@@ -212,6 +265,7 @@ static void finish_without_close(struct rw_lg_engine *e)
         rw_lg_before_end(e, deadline);
     if (atomic_load(&e->writes))
         rw_lg_refresh_metrics(e, deadline + LAST_WAIT_NS);
+    report_losses_at_end(e);
 }
 
 /* Another thread may be in a flush or a reload. It may also hang, and be why the program ends. */
@@ -227,7 +281,7 @@ static bool lock_admin_at_end(void)
 void rollway_logger_finish(void)
 {
     RW_OS_NOT_CANCELLED;
-    if (!lock_admin_at_end())
+    if (rw_lg_self.collects || !lock_admin_at_end())
         return;
     if (rw_lg_running())
         finish_without_close(rw_lg_running());
@@ -323,11 +377,13 @@ static void inherit_appenders(struct rw_lg_engine *e)
             if (strcmp(from->o.name, e->appenders[j].o.name) == 0)
                 to = &e->appenders[j];
         rw_lg_appender_drop_chunk(from, !to);
+        e->gone_lost += atomic_load(&from->sink_lost);
         if (to) {
             rw_lg_appender_inherit(to, from);
         } else {
             e->gone_written += atomic_load(&from->counts.written);
             e->gone_failed += rw_lg_appender_gave_up(from);
+            e->gone_lost += rw_lg_appender_lost(from);
         }
     }
 }
@@ -520,6 +576,7 @@ int64_t rollway_logger_close(int timeout_ms)
     }
     if (e) {
         flush_and_log_drops(e, deadline);
+        const uint64_t lost_by_calls = rw_lg_lost(e).by_calls; /* later calls come too late */
         atomic_store(&rw_lg_now.generation, 0);
         rw_lg_rings_quiesce(e->collector.map);
         /* What came in between. */
@@ -536,6 +593,7 @@ int64_t rollway_logger_close(int timeout_ms)
             rw_lg_map_unlink(e->collector.map);
         for (unsigned i = 0; joined && i < e->n_appenders; i++)
             lost += (int64_t)rw_lg_appender_memory_only(&e->appenders[i]);
+        lost += (int64_t)(lost_by_calls + rw_lg_lost(e).by_appenders);
         /* Nobody who looks at it has it any more. */
         pthread_mutex_lock(&rw_lg_process.lock);
         rw_lg_process.engine = NULL;

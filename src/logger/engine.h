@@ -18,8 +18,8 @@
 
 enum { RW_LG_AHEAD = 384 };
 
-/* BREAKER: only of appenders; waits while the breaker is closed, drops the oldest while it is
- * open. */
+/* BREAKER waits while lines are being written. Otherwise an appender drops its oldest records
+ * (journal_full.c), and a call drops its own (ring_full.c). */
 enum rw_lg_overflow { RW_LG_DROP_NEW, RW_LG_DROP_OLD, RW_LG_BLOCK, RW_LG_BREAKER };
 
 struct rw_lg_now {
@@ -34,7 +34,7 @@ extern struct rw_lg_now rw_lg_now __attribute__((visibility("hidden")));
 struct rw_lg_caller {
     struct rw_lg_map map;
     enum rw_lg_overflow overflow[RW_LG_LEVELS];
-    int64_t wait_ns[RW_LG_LEVELS]; /* for BLOCK; -1: without limit */
+    int64_t wait_ns[RW_LG_LEVELS]; /* for BLOCK, -1: without limit; for BREAKER, without progress */
     bool under_valgrind;           /* it would report what the fast path reads behind a string */
 };
 extern struct rw_lg_caller rw_lg_caller;
@@ -87,8 +87,9 @@ struct rw_lg_self {
     uint32_t generation; /* of the ring */
     uint8_t left;        /* the thread is ending: no ring any more */
     uint8_t acquiring;   /* a signal that comes now has to do without */
-    uint8_t collects;    /* the collector's thread: would wait for itself */
+    uint8_t collects;    /* it collects or writes lines, and would wait for itself */
     uint8_t common; /* inside the ring that nobody owns: a signal handler would wait for itself */
+    uint8_t may_write;            /* inside rollway_write_packed() */
     uint32_t write_through_calls; /* how many more wait for their line (await.h) */
     struct rw_lg_ring *ring;
     struct rw_lg_context *context; /* NULL: none */
@@ -129,6 +130,9 @@ static inline void *rw_lg_ring_room(struct rw_lg_ring *r, uint32_t size)
 /* The same, when that said no: by the policy of the level, waits or makes room. NULL: the record is
  * dropped, and counted. */
 void *rw_lg_ring_overflow(struct rw_lg_ring *r, uint32_t size, unsigned level);
+/* Takes the ring that nobody owns. While another thread has it, waits by the policy of the level.
+ * False: the record has to be dropped. */
+bool rw_lg_ring_enter_common(struct rw_lg_ring *r, unsigned level);
 /* By whoever has moved the tail, in any process: wakes an owner who waits for room. */
 void rw_lg_ring_wake(struct rw_lg_ring *r);
 /* What was put there is a record now. */
@@ -207,3 +211,6 @@ void rw_lg_ring_stats(struct rollway_logger_stats *s);
 bool rw_lg_start_in_child(void);
 /* Sync mode: writes what is there, in this thread. */
 void rw_lg_write_now(void);
+/* The same beside the library's threads, if they are idle and all destinations are local files.
+ * False: the threads have to do it. Not for signal handlers. */
+bool rw_lg_try_write_now(void);

@@ -22,6 +22,7 @@ struct rw_lg_child {
     uint32_t asked;  /* what is to be answered, once the journal is written up to `upto` */
     uint64_t upto;
     uint64_t dropped[RW_LG_LEVELS]; /* by its rings, and counted here */
+    uint64_t lost;                  /* by the appenders, as far as it is not news to the child */
 };
 
 void rw_lg_fork_prepare_as_root(struct rw_lg_engine *e)
@@ -54,6 +55,7 @@ bool rw_lg_fork_attach_child(struct rw_lg_engine *e, const char *path)
         return false;
     }
     rw_lg_translation_init(&c->names, &c->rescue.map, e->collector.map, &e->sites);
+    c->lost = rw_lg_lost_by_appenders(e);
     c->next = e->family.children;
     e->family.children = c;
     return true;
@@ -123,6 +125,16 @@ static bool collect_child(struct rw_lg_engine *e, struct rw_lg_child *c, bool *r
     return room;
 }
 
+/* The journal does not say whose lines an appender has lost, so each child hears of all. */
+static void report_losses(const struct rw_lg_engine *e, struct rw_lg_child *c)
+{
+    const uint64_t lost = rw_lg_lost_by_appenders(e);
+    if (lost <= c->lost)
+        return;
+    atomic_fetch_add(&c->rescue.live->writer_lost, lost - c->lost);
+    c->lost = lost;
+}
+
 /* Everything up to its question is in the journal. True: the question is new. */
 static bool answer_flush_request(struct rw_lg_engine *e, struct rw_lg_child *c, uint32_t asked)
 {
@@ -132,8 +144,10 @@ static bool answer_flush_request(struct rw_lg_engine *e, struct rw_lg_child *c, 
         c->upto = atomic_load(&rw_lg_engine_header(e)->head);
         atomic_store(&e->want, c->upto);
     }
-    if (atomic_load(&c->rescue.live->answered) != c->asked && rw_lg_all_flushed(e, c->upto))
+    if (atomic_load(&c->rescue.live->answered) != c->asked && rw_lg_all_flushed(e, c->upto)) {
+        report_losses(e, c);
         rw_os_word_set(&c->rescue.live->answered, c->asked);
+    }
     return is_new;
 }
 
@@ -165,6 +179,8 @@ static bool visit(struct rw_lg_engine *e, struct rw_lg_child *c, int64_t now, bo
     atomic_fetch_add(&live->beat, 1);
     bool all = collect_child(e, c, &some);
     *ret_full |= !all;
+    atomic_store(&live->progress, atomic_load(&rw_lg_engine_header(e)->progress));
+    report_losses(e, c);
     if (some)
         add_dropped(c);
     if (all)

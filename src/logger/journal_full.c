@@ -5,11 +5,13 @@
  * New entries always need the space of the oldest. DROP_OLD discards those. DROP_NEW moves them to
  * the appender's memory (at most the journal's size, lost at a kill) and discards later ones,
  * because the first lines tell what went wrong. BLOCK leaves them and the rings fill up. BREAKER
- * blocks while the destination answers.
+ * blocks while the destination works, however slowly, and drops the oldest while it fails or hangs.
  */
 #include <string.h>
 #include "base/mem.h"
+#include "base/order.h"
 #include "logger/appender.h"
+#include "logger/await.h"
 #include "os/ticks.h"
 
 const struct rw_lg_entry *rw_lg_kept_next(struct rw_lg_appender *a)
@@ -42,10 +44,48 @@ static bool keep(struct rw_lg_appender *a, const struct rw_lg_entry *e)
     return true;
 }
 
+static uint64_t progress_of(const struct rw_lg_appender *a)
+{
+    return rw_lg_appender_written_bytes(a) + atomic_load(&rw_lg_await.written[a->slot]);
+}
+
+/* One look counts for a tenth of the timeout at most: if the collector comes late, the process was
+ * stopped or starved, and the appender could not write either. */
+static void watch_progress(struct rw_lg_appender *a, int64_t now)
+{
+    struct rw_lg_stall *s = &a->stall;
+    const uint64_t progress = progress_of(a);
+    if (progress != s->progress) {
+        *s = (struct rw_lg_stall){.progress = progress};
+        atomic_fetch_add(&rw_lg_header(a->map)->progress, 1);
+    } else {
+        s->stalled_ns += rw_min(now - s->looked_ns, a->o.breaker_timeout_ms * 100000);
+    }
+    s->looked_ns = now;
+}
+
+static bool hangs(const struct rw_lg_appender *a)
+{
+    return a->stall.stalled_ns > a->o.breaker_timeout_ms * 1000000 &&
+           a->stall.progress == progress_of(a);
+}
+
+enum rw_lg_breaker_state rw_lg_appender_breaker(const struct rw_lg_appender *a)
+{
+    return hangs(a) ? RW_LG_OPEN : (enum rw_lg_breaker_state)atomic_load(&a->breaker_state);
+}
+
+/* A full pipe or a locked file fails each attempt, but is only slow until it hangs. */
+static bool works(const struct rw_lg_appender *a)
+{
+    const bool is_busy = a->sink->ops->lines && atomic_load(&a->counts.last_error) == RW_E_AGAIN;
+    return !hangs(a) && (is_busy || atomic_load(&a->breaker_state) == RW_LG_CLOSED);
+}
+
 static bool waits(const struct rw_lg_appender *a, unsigned level, int64_t now)
 {
     if (a->o.overflow[level] == RW_LG_BREAKER)
-        return atomic_load(&a->breaker_state) == RW_LG_CLOSED;
+        return works(a);
     return a->o.overflow[level] == RW_LG_BLOCK &&
            (a->o.wait_ns[level] < 0 || now - atomic_load(&a->full_ns) < a->o.wait_ns[level]);
 }
@@ -88,6 +128,7 @@ bool rw_lg_appender_drop(struct rw_lg_appender *a, uint64_t room)
     int64_t now = rw_os_mono_ns();
     if (!atomic_load(&a->full_ns))
         atomic_store(&a->full_ns, now);
+    watch_progress(a, now);
     if (pthread_mutex_trylock(&a->lock) != 0)
         return false;
     bool can = !chunk_waits(a, now);

@@ -38,5 +38,5 @@ rollway_logger_dep = declare_dependency(link_with: librollway_logger, include_di
 meson.override_dependency('rollway-logger', rollway_logger_dep)
 install_headers('../../include/rollway/logger.h', '../../include/rollway/compat.h', subdir: 'rollway')
 import('pkgconfig').generate(librollway_logger, name: 'rollway-logger', filebase: 'rollway-logger',
-  description: 'Logging for applications that must neither wait nor lose a line', subdirs: '.',
+  description: 'Fast logging whose lines survive a crash', subdirs: '.',
   libraries_private: [static_codecs, '-lmd', '-pthread'])

@@ -49,6 +49,7 @@ struct rw_lg_engine {
     bool skips_absent;    /* as with syslog(3), nothing waits for a daemon that is not there */
     bool pause_appenders; /* they begin no new step */
     unsigned stepping;    /* appender threads that are in a step */
+    bool is_lent;         /* a call does their steps (rw_lg_try_write_now) */
     bool begins;          /* its appenders are being made */
     _Atomic bool writes;  /* they are at work; until then another process writes */
     uint64_t confirmed;   /* so many records it has written, by what it said last */
@@ -59,7 +60,8 @@ struct rw_lg_engine {
     bool has_leftovers; /* from the start until the collector has taken them over */
     struct rw_lg_sites sites;
     /* Of appenders that the settings have no longer: their counts stay in the sums. */
-    uint64_t gone_written, gone_failed;
+    uint64_t gone_written, gone_failed, gone_lost;
+    uint64_t lost_at_flush, lost_at_end; /* what was reported of rw_lg_lost(); under `admin` */
     pthread_t reload_thread;
     bool has_reload_thread; /* the thread of reload.c runs */
     _Atomic bool stop_reload_thread;
@@ -109,6 +111,16 @@ RW_MUST int rw_lg_reload_on_signal(int number);
 /* ---- metrics.c ---- */
 
 RW_MUST int rw_lg_metrics_write(const char *application, const char *path);
+
+/* ---- stats.c ---- */
+
+/* Lines that were dropped or given up since the start, once for each appender that lacks them. */
+struct rw_lg_lost {
+    uint64_t by_calls, by_appenders;
+};
+struct rw_lg_lost rw_lg_lost(const struct rw_lg_engine *e);
+/* Those of this process's appenders alone, with `lock` held. */
+uint64_t rw_lg_lost_by_appenders(const struct rw_lg_engine *e);
 
 /* ---- threads.c ---- */
 

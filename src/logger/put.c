@@ -311,8 +311,7 @@ static bool own_common(struct rw_lg_ring *r, unsigned level)
            (rw_lg_ring_overflow(r, RW_LG_RECORD, level) && rw_lg_ring_own(r, thread));
 }
 
-/* The ring that nobody owns. Whoever has it may have been interrupted by this very call: not for
- * ever. */
+/* The ring that nobody owns. A call that has interrupted another one here would wait for itself. */
 static void put_common(struct call *c)
 {
     struct rw_lg_ring *r = rw_lg_ring(&rw_lg_caller.map, 0);
@@ -320,18 +319,17 @@ static void put_common(struct call *c)
         atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1);
         return;
     }
-    for (unsigned tries = 0; atomic_exchange(&r->busy, 1); tries++)
-        if (tries == 10000) {
-            atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1);
-            return;
-        }
     rw_lg_self.common = 1;
     atomic_signal_fence(memory_order_seq_cst);
-    if (site_id(c->site) >> RW_LG_ID_BITS != atomic_load(&r->generation))
-        atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1); /* closed in this moment */
-    else if (own_common(r, c->level))
-        put_record(r, c);
-    leave(r, c->level);
+    if (rw_lg_ring_enter_common(r, c->level)) {
+        if (site_id(c->site) >> RW_LG_ID_BITS != atomic_load(&r->generation))
+            atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1); /* closed in this moment */
+        else if (own_common(r, c->level))
+            put_record(r, c);
+        leave(r, c->level);
+    } else {
+        atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1);
+    }
     atomic_signal_fence(memory_order_seq_cst);
     rw_lg_self.common = 0;
 }
@@ -491,6 +489,14 @@ void rollway_log_packed(const struct rollway_logger *logger, int level, const ch
         logger = &named;
     }
     rollway_to(logger, level, RW_LG_PACKED, "strings", ROLLWAY_TEXT(strings, size));
+}
+
+void rollway_write_packed(const struct rollway_logger *logger, int level, const char *strings,
+                          size_t size)
+{
+    rw_lg_self.may_write = 1;
+    rollway_log_packed(logger, level, strings, size);
+    rw_lg_self.may_write = 0;
 }
 
 /* ---- formats ---- */

@@ -5,7 +5,7 @@
  * A ring belongs to one thread. When the thread ends it is free for the next one, which goes on
  * where the first stopped; what the first has left in it is collected like everything else. Ring 0
  * is nobody's: signal handlers that come inside a call, threads that are ending, and threads for
- * which no ring is left share it under a lock that is tried for a bounded time.
+ * which no ring is left share it under a lock (rw_lg_ring_enter_common).
  */
 #include "logger/engine.h"
 

@@ -80,6 +80,7 @@ struct rw_lg_ring {
     _Atomic uint32_t used; /* a thread has it */
     _Atomic uint8_t unused;
     _Atomic uint8_t claimed; /* somebody moves the tail (only where the oldest may be dropped) */
+    _Atomic uint64_t gave_up_at; /* the progress at which a call has waited in vain (ring_full.c) */
     /* The collector; who has claimed it, where the oldest may be dropped. */
     _Alignas(64) _Atomic uint64_t tail; /* bytes ever taken */
     _Atomic uint64_t taken;             /* records */
@@ -129,6 +130,9 @@ struct rw_lg_shared {
     struct rw_lg_handover handover; /* zeros in files of release 0.1.0, as is what follows */
     uint32_t has_claim;             /* the file of claim.h beside it is its own */
     _Atomic uint32_t has_left;      /* the logger was closed: nobody here writes any more */
+    /* By whoever writes this file's records, in this process or another: */
+    _Atomic uint32_t progress;    /* moves while appenders work off a full journal */
+    _Atomic uint64_t writer_lost; /* lines that other processes have lost while they wrote for it */
 };
 _Static_assert(sizeof(struct rw_lg_shared) <= 4096, "the header is one page");
 

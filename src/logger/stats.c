@@ -1,7 +1,9 @@
 /* Statistics: what the rings, the appenders and the calls without a ring have counted. */
 #include <stdio.h>
 #include <string.h>
+#include "logger/last_signal.h"
 #include "logger/process.h"
+#include "os/console.h"
 
 static void add_rings(struct rollway_logger_stats *s, const struct rw_lg_map *m)
 {
@@ -67,6 +69,44 @@ uint64_t rw_lg_appender_gave_up(const struct rw_lg_appender *a)
     return n;
 }
 
+/* A slow reader takes minutes for one chunk of the console. */
+uint64_t rw_lg_appender_written_bytes(const struct rw_lg_appender *a)
+{
+    const bool is_console = strcmp(a->sink->ops->type, "console") == 0;
+    return is_console ? rw_os_console_written() : atomic_load(&a->counts.bytes);
+}
+
+uint64_t rw_lg_appender_lost(const struct rw_lg_appender *a)
+{
+    const bool is_callback = strcmp(a->sink->ops->type, "callback") == 0;
+    uint64_t n = is_callback ? 0 : atomic_load(&a->counts.failed);
+    for (int l = 0; l < RW_LG_LEVELS; l++)
+        n += atomic_load(&a->counts.dropped[l]);
+    return n;
+}
+
+uint64_t rw_lg_lost_by_appenders(const struct rw_lg_engine *e)
+{
+    uint64_t n = e->gone_lost;
+    for (unsigned i = 0; i < e->n_appenders; i++)
+        n += rw_lg_appender_lost(&e->appenders[i]) + atomic_load(&e->appenders[i].sink_lost);
+    return n;
+}
+
+struct rw_lg_lost rw_lg_lost(const struct rw_lg_engine *e)
+{
+    RW_LG_NO_LAST_SIGNAL;
+    struct rollway_logger_stats s = {.size = sizeof(s)};
+    struct rw_lg_lost lost = {.by_appenders = atomic_load(&rw_lg_engine_header(e)->writer_lost)};
+    pthread_mutex_lock(&rw_lg_process.lock);
+    rw_lg_ring_stats(&s);
+    lost.by_appenders += rw_lg_lost_by_appenders(e);
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    for (int l = 0; l < RW_LG_LEVELS; l++)
+        lost.by_calls += s.dropped[l];
+    return lost;
+}
+
 /* With `lock` held. */
 static void one_appender(const struct rw_lg_appender *a, struct rollway_logger_appender_stats *s)
 {
@@ -83,7 +123,7 @@ static void one_appender(const struct rw_lg_appender *a, struct rollway_logger_a
     s->waiting = atomic_load(&a->kept_records) + atomic_load(&a->in_chunk);
     uint64_t done = atomic_load(&a->cursor->done), head = atomic_load(&rw_lg_header(a->map)->head);
     s->waiting_bytes = head > done ? head - done : 0;
-    s->breaker = atomic_load(&a->breaker_state);
+    s->breaker = (int)rw_lg_appender_breaker(a);
     s->last_error = atomic_load(&c->last_error);
     s->last_error_ns = atomic_load(&c->last_error_ns);
     if (s->last_error)

@@ -16,9 +16,6 @@ enum { IDLE_FACTOR = 5 };
 #define LOOK_AGAIN_NS 1000000000ll
 #define LEFTOVERS_NS  250000000ll
 
-static __thread bool inside
-    __attribute__((tls_model("initial-exec"))); /* this thread writes: a signal handler must not */
-
 struct timespec rw_lg_until(int64_t mono_ns)
 {
     return (struct timespec){.tv_sec = mono_ns / 1000000000, .tv_nsec = mono_ns % 1000000000};
@@ -36,11 +33,13 @@ uint64_t rw_lg_slowest_cursor(const struct rw_lg_engine *e)
 
 /* ---- collecting: `lock` is held ---- */
 
-/* By the policies of the appenders. */
+/* By the policies of the appenders. A journal that gets no more pages has room again only when it
+ * is empty. */
 static void make_room(struct rw_lg_engine *e)
 {
+    const uint64_t all = rw_lg_engine_header(e)->journal_bytes;
     for (unsigned i = 0; i < e->n_appenders; i++)
-        (void)rw_lg_appender_drop(&e->appenders[i], rw_lg_engine_header(e)->journal_bytes / 4);
+        (void)rw_lg_appender_drop(&e->appenders[i], e->collector.starved ? all : all / 4);
 }
 
 struct rw_lg_entry *rw_lg_room(struct rw_lg_engine *e, uint32_t size)
@@ -147,14 +146,15 @@ void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption 
 /* To the other appenders, and to this one when it is back. */
 static void log_breaker_state(const struct rw_lg_engine *e, struct rw_lg_appender *a)
 {
-    int state = atomic_load(&a->breaker_state);
+    int state = (int)rw_lg_appender_breaker(a);
+    int why = atomic_load(&a->breaker_state) ? atomic_load(&a->counts.last_error) : RW_E_TIMEOUT;
     bool open = state != RW_LG_CLOSED;
     if (open == (a->told_state != RW_LG_CLOSED))
         return;
     a->told_state = state;
     if (open)
         rollway_to(e->own, ROLLWAY_WARN, "an appender's breaker is open", "appender", a->o.name,
-                   "why", rw_code_text(atomic_load(&a->counts.last_error)));
+                   "why", rw_code_text(why));
     else
         rollway_to(e->own, ROLLWAY_INFO, "an appender writes again", "appender", a->o.name);
 }
@@ -263,6 +263,19 @@ void *rw_lg_collector_run(void *arg)
     return NULL;
 }
 
+/* Until the journal moves, or `deadline` (INT64_MAX: for ever). While a call does the appenders'
+ * steps, their threads must not look at them. */
+static void appender_sleep(const struct rw_lg_engine *e, int64_t deadline)
+{
+    const struct timespec t = rw_lg_until(deadline);
+    if (deadline == INT64_MAX)
+        pthread_cond_wait(&rw_lg_process.moved, &rw_lg_process.lock);
+    else
+        pthread_cond_timedwait(&rw_lg_process.moved, &rw_lg_process.lock, &t);
+    while (e->is_lent)
+        pthread_cond_wait(&rw_lg_process.progress, &rw_lg_process.lock);
+}
+
 void *rw_lg_appender_run(void *arg)
 {
     struct rw_lg_appender *a = arg;
@@ -271,8 +284,9 @@ void *rw_lg_appender_run(void *arg)
     rw_lg_self.collects = 1; /* a callback that logs must not wait for itself */
     pthread_mutex_lock(&rw_lg_process.lock);
     while (!e->stop_appenders) {
-        if (e->pause_appenders) {
-            pthread_cond_wait(&rw_lg_process.moved, &rw_lg_process.lock);
+        if (e->pause_appenders || e->is_lent) {
+            pthread_cond_wait(e->is_lent ? &rw_lg_process.progress : &rw_lg_process.moved,
+                              &rw_lg_process.lock);
             continue;
         }
         e->stepping++;
@@ -288,19 +302,11 @@ void *rw_lg_appender_run(void *arg)
         pthread_cond_broadcast(&rw_lg_process.progress);
         while (!e->stop_appenders && atomic_load(&rw_lg_engine_header(e)->head) == a->read &&
                atomic_load(&e->want) == want && atomic_load(&rw_lg_await.through) == through &&
-               !atomic_load(&a->reopen) && !atomic_load(&a->end_by_ns) && rw_os_mono_ns() < next) {
-            if (next == INT64_MAX) {
-                pthread_cond_wait(&rw_lg_process.moved, &rw_lg_process.lock);
-                continue;
-            }
-            struct timespec t = rw_lg_until(next);
-            pthread_cond_timedwait(&rw_lg_process.moved, &rw_lg_process.lock, &t);
-        }
+               !atomic_load(&a->reopen) && !atomic_load(&a->end_by_ns) && rw_os_mono_ns() < next)
+            appender_sleep(e, next);
         /* An appender that can not write now is not called again for each new record. */
-        while (!e->stop_appenders && a->error && rw_os_mono_ns() < a->retry_ns) {
-            struct timespec t = rw_lg_until(a->retry_ns);
-            pthread_cond_timedwait(&rw_lg_process.moved, &rw_lg_process.lock, &t);
-        }
+        while (!e->stop_appenders && a->error && rw_os_mono_ns() < a->retry_ns)
+            appender_sleep(e, a->retry_ns);
     }
     pthread_mutex_unlock(&rw_lg_process.lock);
     return NULL;
@@ -308,11 +314,11 @@ void *rw_lg_appender_run(void *arg)
 
 void rw_lg_write_now(void)
 {
-    if (inside)
+    if (rw_lg_self.collects)
         return;
     RW_OS_NOT_CANCELLED;
     int saved = errno;
-    inside = true;
+    rw_lg_self.collects = 1;
     pthread_mutex_lock(&rw_lg_process.lock);
     if (rw_lg_process.engine) {
         bool full;
@@ -322,8 +328,59 @@ void rw_lg_write_now(void)
             (void)rw_lg_appender_step(&rw_lg_process.engine->appenders[i], head);
     }
     pthread_mutex_unlock(&rw_lg_process.lock);
-    inside = false;
+    rw_lg_self.collects = 0;
     errno = saved;
+}
+
+/* With `admin` and `lock` held. */
+static bool can_lend_appenders(const struct rw_lg_engine *e)
+{
+    if (!atomic_load(&e->writes) || e->stepping || e->pause_appenders || e->has_leftovers)
+        return false;
+    for (unsigned i = 0; i < e->n_appenders; i++) {
+        const struct rw_lg_appender *a = &e->appenders[i];
+        const struct rw_lg_sink_ops *ops = a->sink->ops;
+        if (a->error || a->o.format.kind == RW_LG_CUSTOM || !ops->is_prompt ||
+            !ops->is_prompt(a->sink))
+            return false;
+    }
+    return true;
+}
+
+/* With `admin` and `lock` held. The collector goes on during the writes. */
+static bool step_in_call(struct rw_lg_engine *e)
+{
+    bool full;
+    (void)collect(e, &full);
+    const uint64_t head = atomic_load(&rw_lg_engine_header(e)->head);
+    e->is_lent = true;
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    for (unsigned i = 0; i < e->n_appenders; i++)
+        (void)rw_lg_appender_step(&e->appenders[i], head);
+    pthread_mutex_lock(&rw_lg_process.lock);
+    e->is_lent = false;
+    pthread_cond_broadcast(&rw_lg_process.progress);
+    return !full && rw_lg_all_flushed(e, head);
+}
+
+bool rw_lg_try_write_now(void)
+{
+    RW_OS_NOT_CANCELLED;
+    RW_LG_NO_LAST_SIGNAL;
+    if (rw_lg_self.collects || pthread_mutex_trylock(&rw_lg_process.admin) != 0)
+        return false;
+    const int saved = errno;
+    bool is_written = false;
+    rw_lg_self.collects = 1;
+    if (pthread_mutex_trylock(&rw_lg_process.lock) == 0) {
+        struct rw_lg_engine *e = rw_lg_running();
+        is_written = e && can_lend_appenders(e) && step_in_call(e);
+        pthread_mutex_unlock(&rw_lg_process.lock);
+    }
+    rw_lg_self.collects = 0;
+    pthread_mutex_unlock(&rw_lg_process.admin);
+    errno = saved;
+    return is_written;
 }
 
 /* ---- flush ---- */
@@ -432,7 +489,7 @@ bool rw_lg_try_stop_appenders(struct rw_lg_engine *e, int64_t deadline)
 void rw_lg_before_end(struct rw_lg_engine *e, int64_t deadline)
 {
     RW_LG_NO_LAST_SIGNAL;
-    if (inside || !atomic_load(&e->writes))
+    if (rw_lg_self.collects || !atomic_load(&e->writes))
         return;
     pthread_mutex_lock(&rw_lg_process.lock);
     for (unsigned i = 0; i < e->n_appenders; i++)

@@ -108,6 +108,15 @@ static bool notes_reads(int fd)
             fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == TMPFS_MAGIC);
 }
 
+static bool is_local(int fd)
+{
+    struct statfs fs;
+    return fstatfs(fd, &fs) == 0 &&
+           (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
+            fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == TMPFS_MAGIC ||
+            fs.f_type == OVERLAYFS_SUPER_MAGIC);
+}
+
 /* Since the last write that was seen, not the last one: whoever reads between a look and a write
  * reads before that. */
 static void note_reads(struct rw_os_append *f, const struct stat *st)
@@ -136,6 +145,7 @@ int rw_os_append_open_in(const struct rw_os_folder *folder, const char *name,
     f.inode = (uint64_t)st.st_ino;
     f.access = (struct rw_os_access){st.st_mode & 0777, st.st_uid, st.st_gid};
     f.notes_reads = f.regular && notes_reads(f.fd);
+    f.is_local = f.regular && is_local(f.fd);
     f.born_ns = f.made ? ns_of(st.st_atim) : 0;
     f.written_ns = ns_of(st.st_mtim);
     *ret_file = f;

@@ -27,6 +27,7 @@ struct rw_os_append {
      * its size or place. True as well where the file system does not say. */
     bool was_read;
     bool notes_reads;
+    bool is_local;               /* a regular file whose writes wait for no network */
     int64_t born_ns, written_ns; /* when it was made and last written to, as far as was seen */
 };
 

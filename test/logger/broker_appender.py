@@ -228,7 +228,7 @@ def _():
         with Shipping() as w:
             r = w.result(w.program(50000, 0, "appender.b.spool.bytes = 4MiB", "appender.b.compression = none",
                                    "appender.b.spool.overflow = " + policy, NO_BROKER))
-            same((THREADS * 50000, 0), (r.logged, r.lost))
+            same((THREADS * 50000, r.failed), (r.logged, r.lost))
             assert r.failed > 0, "nothing was dropped"
             w.broker.start()
             r2 = w.result(w.program(50000, 0))

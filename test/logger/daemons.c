@@ -307,6 +307,8 @@ __attribute__((destructor)) static void log_in_destructor(void)
         say(99, 0, 3);
 }
 
+static long long dropped;
+
 /* Prints how many lines were dropped. */
 static void overflow_ring(void)
 {
@@ -315,7 +317,8 @@ static void overflow_ring(void)
         say(0, 0, 10000);
         rollway_logger_get_stats(&stats);
     }
-    printf("%llu\n", (unsigned long long)stats.dropped[ROLLWAY_INFO]);
+    dropped = (long long)stats.dropped[ROLLWAY_INFO];
+    printf("%lld\n", dropped);
 }
 
 /* The arguments are steps. After "fork" the child goes on, and the parent waits for it. */
@@ -348,7 +351,10 @@ static void steps(void)
         } else if (strcmp(*step, "reload") == 0) {
             need(rollway_logger_reload() == 0, 31);
         } else if (strcmp(*step, "fork") == 0 && fork() != 0) {
+            struct rollway_logger_stats stats = {.size = sizeof(stats)};
             wait_for(1);
+            rollway_logger_get_stats(&stats);
+            dropped = (long long)stats.dropped[ROLLWAY_INFO]; /* by the child */
             return;
         }
     }
@@ -389,5 +395,5 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof(lives) / sizeof(lives[0]); i++)
         if (strcmp(lives[i].how, argv[1]) == 0)
             lives[i].live();
-    return rollway_logger_close(10000) == 0 ? 0 : 5;
+    return rollway_logger_close(10000) == dropped ? 0 : 5;
 }

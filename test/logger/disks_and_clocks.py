@@ -117,17 +117,26 @@ def _():
 def _():
     with Machine() as w, small_disk(w, 4096) as disk:
         fill(disk + "/filler")
-        settings = FILE % (disk + "/log") + "journal.bytes = 1MiB\noverflow = block\n"
+        settings = FILE % (disk + "/log") + "journal.bytes = 1MiB\n"
         n, r = 50000, w.run("burst", settings, 50000, env={"LOG_FAULTS_TIMEOUT": "3000"})  # all are collected by then
         failed = int(r["failed"])
         assert failed > 0 and int(r["lost"]) > 0, r
         # The logger's own lines are among them, or not.
-        assert n <= failed + int(r["lost"]) + int(r["dropped"]) <= n + 10, r
+        assert n <= int(r["lost"]) <= n + 10, r
         os.unlink(disk + "/filler")
         w.next_start(FILE % (disk + "/log"))
         found = numbers(disk + "/log")
         same([(1, i) for i in range(n - len(found), n)], found)
         assert len(found) > 10000, len(found)
+
+
+@scenario("the disk of both the log and the rings is full: the program and the other appender continue")
+def _():
+    with Machine() as w, small_disk(w, 1024) as disk:
+        settings = FILE % (disk + "/log") + "rings.dir = %s\nappender.g.type = file\nappender.g.path = good\n" % disk
+        r = w.run("burst", settings, 100000, env={"LOG_FAULTS_TIMEOUT": "3000"})
+        assert int(r["lost"]) > 0, r
+        same([(1, i) for i in range(100000)], numbers(w.dir + "/good"))
 
 
 @scenario("no room for the rings: the start says so, and what is logged before it goes to standard error")

@@ -95,7 +95,7 @@ static void overflow(struct check *c, const enum rw_lg_overflow policy[], const 
         [RW_LG_DROP_NEW] = "drop what comes",
         [RW_LG_DROP_OLD] = "drop the oldest",
         [RW_LG_BLOCK] = "wait",
-        [RW_LG_BREAKER] = "wait while it is slow, drop the oldest while it is away"};
+        [RW_LG_BREAKER] = "wait while lines are written, drop while they are not"};
     for (unsigned l = 0; l < RW_LG_LEVELS; l++) {
         if (l > 0 && policy[l] == policy[l - 1] && wait_ns[l] == wait_ns[l - 1])
             continue;
@@ -334,8 +334,9 @@ static void appender(struct check *c, struct rw_lg_config_appender *a)
     name(c, "is behind");
     overflow(c, a->o.overflow, a->o.wait_ns);
     name(c, "breaker");
-    rw_buf_printf(c->out, "after %lld failures; then an attempt every ",
-                  (long long)a->o.breaker_failures);
+    rw_buf_printf(c->out, "after %lld failures, or ", (long long)a->o.breaker_failures);
+    ms(c, a->o.breaker_timeout_ms);
+    rw_buf_add_str(c->out, " without progress; then an attempt every ");
     ms(c, a->o.breaker_pause_ms);
     rw_buf_add_str(c->out, " at most\n");
     if (a->o.format.kind != RW_LG_CUSTOM && !has_own_form(a->type))

@@ -66,6 +66,11 @@ int rw_lg_format_init(const char *text, struct rw_lg_format *ret_format, struct 
 void rw_lg_format_line(struct rw_lg_format *f, struct rw_lg_out *o, const struct rw_lg_view *v)
 {
     size_t room = o->n < o->cap ? o->cap - o->n : 0;
+    if (f->keeps_lines && v->is_line) {
+        rw_lg_put(o, v->message, v->message_n);
+        rw_lg_put_char(o, '\n');
+        return;
+    }
     switch (f->kind) {
     case RW_LG_LOGFMT:
         rw_lg_format_logfmt(f, o, v);

@@ -33,10 +33,11 @@ struct rw_lg_pattern_part {
 
 struct rw_lg_format {
     enum rw_lg_format_kind kind;
-    bool colour;    /* levels in colour, for terminals (logfmt and pattern) */
-    bool site;      /* file, line and function too (logfmt and JSON) */
-    bool thread;    /* and the thread */
-    char text[256]; /* of a pattern */
+    bool colour;      /* levels in colour, for terminals (logfmt and pattern) */
+    bool site;        /* file, line and function too (logfmt and JSON) */
+    bool thread;      /* and the thread */
+    bool keeps_lines; /* nobody has chosen it, so a finished line is written as it is */
+    char text[256];   /* of a pattern */
     struct rw_lg_pattern_part parts[RW_LG_PATTERN_PARTS];
     unsigned n_parts;
     bool several; /* a record may take more than one line */

@@ -45,6 +45,10 @@ static bool take_field(struct strings *s, struct rw_lg_view *v)
     const bool is_whole = next_string(s, &p, &n);
     if (n == 0)
         return false;
+    if (p[0] == 'l') {
+        v->is_line = true;
+        return is_whole;
+    }
     field.value.p = p + 1;
     field.value.n = n - 1;
     if (is_whole && n > 1 && p[0] == 'j') { /* half of it would be no JSON */
@@ -60,6 +64,7 @@ bool rw_lg_view_unpack(struct rw_lg_view *v)
 {
     const struct rw_lg_value text = v->fields[--v->n_fields].value;
     v->known = NULL;
+    v->is_line = false;
     if (!text.p)
         return false;
     struct strings s = {text.p, text.p + text.n};

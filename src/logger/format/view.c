@@ -91,6 +91,7 @@ bool rw_lg_view(struct rw_lg_site_cache *k, const struct rw_lg_entry *e, int64_t
     v->level = (uint8_t)rw_lg_entry_level(e);
     v->message = known->message;
     v->message_n = known->message_n;
+    v->is_line = false;
     v->file = known->file;
     v->function = known->function;
     v->line = s->line;

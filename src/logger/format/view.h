@@ -100,6 +100,7 @@ struct rw_lg_view {
     size_t logger_n;
     const char *message; /* the format, when n_parts > 0 */
     size_t message_n;
+    bool is_line; /* the message is a finished line, of another language's formatter */
     const char *file, *function;
     uint32_t line, thread, process;
     const struct rw_lg_cached_site

@@ -368,6 +368,12 @@ static int write_chunk(struct rw_lg_sink *s, const struct rw_lg_chunk *chunk, si
     return rc;
 }
 
+static bool is_prompt(struct rw_lg_sink *s)
+{
+    const struct rw_lg_file *f = file_of(s);
+    return f->file.fd >= 0 && f->file.is_local && f->sync == RW_LG_SYNC_NEVER;
+}
+
 static int sync_now(struct rw_lg_file *f)
 {
     int rc = f->lost_sync; /* of a file that was rotated since */
@@ -575,6 +581,7 @@ static const struct rw_lg_sink_ops ops = {.type = "file",
                                           .mark = mark,
                                           .settled = settled,
                                           .write = write_chunk,
+                                          .is_prompt = is_prompt,
                                           .sync = sync_file,
                                           .reopen = reopen,
                                           .inherit = inherit,

@@ -71,6 +71,9 @@ struct rw_lg_sink_ops {
      * written again). RW_E_AGAIN, RW_E_FULL, RW_E_IO ...: it is tried again. RW_E_FENCED: where it
      * was to go is somewhere else now; the rest is marked and written again at once. */
     int (*write)(struct rw_lg_sink *s, const struct rw_lg_chunk *chunk, size_t *ret_n);
+    /* The next write goes to the page cache of a local file, so a logging call may do it in the
+     * place of the appender's thread. NULL: never. */
+    bool (*is_prompt)(struct rw_lg_sink *s);
     /* One record. RW_E_AGAIN: it is tried again; any other error: the record is given up. */
     int (*event)(struct rw_lg_sink *s, const struct rw_lg_view *v);
     /* Durable, as its settings want it (flush: by all means). */

@@ -4,7 +4,7 @@ foreach name : ['out', 'context', 'config_value', 'destination', 'printf_parse',
   test('logger/' + name, exe)
 endforeach
 # Sinks: against real files and sockets.
-foreach name : ['sink_file', 'sink_event', 'engine', 'calls', 'compat', 'policy', 'output']
+foreach name : ['sink_file', 'sink_event', 'engine', 'calls', 'compat', 'policy', 'output', 'lossless']
   test('logger/' + name, executable('test_logger_' + name, 'test_' + name + '.c', include_directories: inc,
     dependencies: [logger, dep_cmocka, test_support, cc.find_library('m'), cc.find_library('util', required: false)]),
     timeout: 240)

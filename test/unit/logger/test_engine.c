@@ -152,13 +152,13 @@ static void dropped_by_policy(const char *policy, bool oldest)
         rollway_info("d", "i", i, "t", 0);
     pthread_mutex_unlock(&rw_lg_process.lock);
     struct rollway_logger_stats s = {.size = sizeof(s)};
-    assert_int_equal(rollway_logger_flush(60000), 0);
+    assert_int_equal(rollway_logger_flush(60000), RW_E_IO);
     rollway_logger_get_stats(&s);
     size_t lines = count("app.log", "msg=d ");
     assert_true(s.dropped[ROLLWAY_INFO] > 0);
     assert_int_equal(lines + s.dropped[ROLLWAY_INFO], EACH);
     assert_int_equal(count("app.log", " i=19999 ") > 0, oldest);
-    stop();
+    assert_int_equal(rollway_logger_close(60000), s.dropped[ROLLWAY_INFO]);
 }
 
 static void the_newest_is_dropped(void **state)

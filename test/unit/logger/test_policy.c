@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "logger/process.h"
+#include "rollway/log.h"
 
 enum { MANY = 40000, WAIT_MS = 20000 };
 
@@ -65,6 +66,14 @@ static struct rollway_logger_appender_stats stats_of(const char *name)
     return s;
 }
 
+static void stop_with_losses(void)
+{
+    struct rollway_logger_stats all = {.size = sizeof(all)};
+    rollway_logger_get_stats(&all);
+    assert_true(all.failed > 0);
+    assert_int_equal(rollway_logger_close(WAIT_MS), all.failed);
+}
+
 static uint64_t dropped(const struct rollway_logger_appender_stats *s)
 {
     uint64_t n = 0;
@@ -80,7 +89,7 @@ static bool each_adds_up(char *ret_sums, size_t n)
     struct rollway_logger_stats all = {.size = sizeof(all)};
     struct rollway_logger_appender_stats s = {.size = sizeof(s)};
     bool right = true;
-    assert_int_equal(rollway_logger_flush(WAIT_MS), 0);
+    assert_int_not_equal(rollway_logger_flush(WAIT_MS), ROLLWAY_E_TIMEOUT);
     rollway_logger_get_stats(&all);
     snprintf(ret_sums, n, "accepted %llu", (unsigned long long)all.accepted);
     for (unsigned i = 0; rollway_logger_get_appender_stats(i, &s) == 0; i++) {
@@ -161,7 +170,7 @@ static void flood_bad(const char *overflow, struct rollway_logger_appender_stats
     *ret_bad = stats_of("bad");
     assert_int_equal(ret_bad->breaker, ROLLWAY_BREAKER_CLOSED);
     assert_true(ret_bad->dropped[ROLLWAY_INFO] > 0);
-    stop();
+    stop_with_losses();
     assert_int_equal(count("good.log", "msg=flood"), MANY);
     assert_int_equal(count("good.log", "msg=\"an appender's breaker is open\""), 1);
     assert_true(count("sub/bad.log", "msg=flood") >= MANY - ret_bad->dropped[ROLLWAY_INFO]);
@@ -171,7 +180,7 @@ static void the_oldest_go_first(void **state)
 {
     (void)state;
     struct rollway_logger_appender_stats s;
-    flood_bad("", &s);
+    flood_bad("appender.bad.overflow = drop_oldest\n", &s);
     assert_int_equal(count("sub/bad.log", " i=39999 "), 1);
 }
 
@@ -243,7 +252,7 @@ static void levels_have_policies_of_their_own(void **state)
     struct rollway_logger_appender_stats s = stats_of("bad");
     assert_int_equal(s.dropped[ROLLWAY_ERROR], 0);
     assert_true(s.dropped[ROLLWAY_INFO] > 0);
-    stop();
+    stop_with_losses();
     assert_int_equal(count("sub/bad.log", "msg=rare"), MANY / 100);
 }
 
@@ -261,7 +270,8 @@ static void an_appender_that_sleeps_through_a_lap_counts_its_drops(void **state)
 {
     (void)state;
     start("poll = 1s\njournal.bytes = 1MiB\nring.bytes = 4MiB\nlevel.rollway = off\n"
-          "appender.f.type = file\nappender.f.path = @/app.log\n");
+          "appender.f.type = file\nappender.f.path = @/app.log\n"
+          "appender.f.overflow = drop_oldest\n");
     for (int i = 0; i < 2001; i++)
         rollway_info("before", "i", i);
     assert_int_equal(rollway_logger_flush(WAIT_MS), 0);
@@ -273,7 +283,7 @@ static void an_appender_that_sleeps_through_a_lap_counts_its_drops(void **state)
     pause_appenders(false);
     adds_up();
     struct rollway_logger_appender_stats s = stats_of("f");
-    stop();
+    stop_with_losses();
     assert_int_equal(count("app.log", "msg=flood") + dropped(&s), MANY);
 }
 
