@@ -148,12 +148,22 @@ def pack(record: logging.LogRecord) -> bytes:
         return pack_any(record, None)
 
 
-def pack_usual(values: dict[str, Any], message: str, keys: Iterable[str], last: str = "") -> bytes:
-    """values: a record's attributes. last: one more field, already packed. Raises ValueError for
-    a record that needs pack_any()."""
+def pack_line(record: logging.LogRecord, line: str) -> bytes:
+    """A formatter's text, and nothing else that the record has."""
+    if not isinstance(line, str):
+        raise TypeError(f"the formatter returned {type(line).__name__}, not str")
+    text = f"{record.name}\0{record.pathname}\0{record.lineno}\0{record.funcName}\0{line}\0\0l\0"
+    packed = text.encode("utf-8", "backslashreplace")
+    if len(packed) <= BYTES_MAX and packed.count(0) == HEAD + 2:
+        return packed
+    return join([record.name, record.pathname, str(record.lineno), record.funcName, line, "", "l"])
+
+
+def pack_usual(values: dict[str, Any], message: str, keys: Iterable[str]) -> bytes:
+    """values: a record's attributes. Raises ValueError for a record that needs pack_any()."""
     text = (f"{values['name']}\0{values['pathname']}\0{values['lineno']}\0"
             f"{values['funcName']}\0{message}\0")
-    count = HEAD + 2 if last else HEAD
+    count = HEAD
     for key in keys:
         value = values[key]
         kind = type(value)
@@ -166,7 +176,7 @@ def pack_usual(values: dict[str, Any], message: str, keys: Iterable[str], last: 
         else:
             text += f"{key}\0{tagged(value)}\0"
         count += 2
-    packed = (text + last).encode()
+    packed = text.encode()
     if len(packed) <= BYTES_MAX and packed.count(0) == count < HEAD + 2 * FIELDS_MAX:
         return packed
     raise ValueError("the record is too large, or has a NUL")

@@ -7,15 +7,12 @@ import os
 import zlib
 from typing import Any, Mapping, Optional, Union
 
-from ._fields import pack, pack_any
-from ._formatters import may_mask, pack_unless_masked
+from ._fields import pack, pack_any, pack_line
 from ._masks import as_called, withhold_masked
-from ._packer import Packer
 from ._route import Route
 from ._setup import Setup, script_name
 
 FATAL = 5  # trace, debug, info, warn, error and fatal are Python's levels divided by ten
-PLAIN_FORMATS = (logging.BASIC_FORMAT, "%(message)s")
 USUAL_FORMAT = logging.Handler.format
 LOGGERS = logging.root.manager.loggerDict
 
@@ -48,13 +45,15 @@ def _default_application(path: Optional[str]) -> str:
 
 class Handler(logging.Handler):
     """Writes records through Rollway's logging library, with `extra` and exceptions as fields.
+    With a formatter, its text is the line, as with logging.FileHandler.
 
     filename: the log file, which is the appender "file".
     settings: those of `man librollway-logger`, such as {"appender.file.format": "json"}.
         Without any appender, lines go to standard error.
     application: the service in a topic, and the name by which the next start finds the lines that
         a kill has left.
-    keep_fields: also write the fields that show what the formatter has masked."""
+    keep_fields: write a formatter's text as the message, and add all fields, also those that
+        the formatter masks or leaves out."""
 
     def __init__(
         self,
@@ -74,15 +73,12 @@ class Handler(logging.Handler):
         name = application or _default_application(path)
         self._route = Route(Setup(name, application or script_name(), chosen))
         self._keep_fields = keep_fields
-        self._packer: Optional[Packer] = None
-        self._has_own_format = type(self).format is not logging.Handler.format
         super().__init__(level)
 
     def setFormatter(self, fmt: Optional[logging.Formatter]) -> None:
-        """A formatter makes the message. That of basicConfig() is ignored, since it would only
-        repeat the level and the logger, and so is one that adds nothing."""
-        is_plain = type(fmt) is logging.Formatter and fmt._fmt in PLAIN_FORMATS
-        self.formatter = None if fmt and is_plain and not may_mask(fmt) else fmt
+        """basicConfig() gives a formatter to each handler that has none. That one is ignored."""
+        is_default = type(fmt) is logging.Formatter and fmt._fmt == logging.BASIC_FORMAT
+        self.formatter = None if is_default else fmt
 
     def handle(self, record: logging.LogRecord) -> Any:
         """Without the handler's lock: a __str__() that takes another lock could deadlock in it."""
@@ -104,29 +100,22 @@ class Handler(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
         try:
             level = record.levelno // 10 if record.levelno < logging.CRITICAL else FATAL
-            is_formatted = self.formatter or self._has_own_format
-            packed = self._pack_formatted(record) if is_formatted else pack(record)
+            if not self.formatter and getattr(self.format, "__func__", None) is USUAL_FORMAT:
+                packed = pack(record)
+            elif self._keep_fields:
+                packed = pack_any(record, self.format)
+            else:
+                packed = pack_line(record, self.format(record))
             self._route.put(record.name, level, packed)
         except Exception:
             self.handleError(record)
 
-    def _pack_formatted(self, record: logging.LogRecord) -> bytes:
-        if self._keep_fields:
-            return pack_any(record, self.format)
-        if self._has_own_format or getattr(self.format, "__func__", None) is not USUAL_FORMAT:
-            return pack_unless_masked(record, self.format, self.format)
-        formatter, packer = self.formatter, self._packer
-        if not packer or packer.formatter is not formatter or not packer.inspection.is_current():
-            if not formatter or not may_mask(formatter):
-                return pack_any(record, self.format)
-            packer = self._packer = Packer(formatter)
-        return packer.pack(record)
-
     def flush(self) -> None:
-        """Waits up to two seconds until all lines are in their file, or in a broker's spool."""
+        """Waits up to two seconds until all lines are in their file, or in a broker's spool.
+        Raises OSError if lines were lost since the last flush, or a destination is down."""
         self._route.flush()
 
     def close(self) -> None:
-        """Flushes. The handler can still be used."""
+        """Flushes, and raises as flush() does. The handler can still be used."""
         super().close()
         self._route.close()

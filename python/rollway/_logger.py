@@ -5,7 +5,8 @@ from __future__ import annotations
 import functools
 import os
 import threading
-from ctypes import POINTER, Structure, c_char_p, c_int, c_int64, c_size_t, c_void_p, sizeof
+from ctypes import POINTER, Structure, c_char, c_char_p, c_int, c_int64, c_size_t, c_uint, c_uint64
+from ctypes import c_void_p, sizeof
 from typing import Any
 
 from ._library import load
@@ -16,12 +17,20 @@ class Options(Structure):
     _fields_ = [("size", c_size_t), ("name", c_char_p), ("file", c_char_p), ("settings", c_char_p)]
 
 
+class AppenderStats(Structure):
+    """Up to the one member that is needed."""
+
+    _fields_ = [("size", c_size_t), ("name_and_type", c_char * 80), ("counts", c_uint64 * 14),
+                ("breaker", c_int)]
+
+
 FUNCTIONS = {
     "logger_start": [c_int, POINTER(Options)],
     "logger_error": [c_char_p],
     "logger_get": [c_void_p, c_char_p],
     "logger_flush": [c_int, c_int],
     "logger_close": [c_int64, c_int],
+    "logger_get_appender_stats": [c_int, c_uint, POINTER(AppenderStats)],
     "logger_finish": [None],
     "logger_finish_on": [c_int, c_int],
     "output_open": [c_int, POINTER(Options), POINTER(c_void_p)],
@@ -131,7 +140,7 @@ class Logger:
                 return
             self._lib, options = library(), _options(setup)
             # Without argtypes, whose conversions would take longer than the call.
-            self._log = self._lib.rollway_log_packed
+            self._log = self._lib.rollway_write_packed
             self._log.restype = None
             before, self.setup = self.setup, None
             if before:
@@ -158,5 +167,13 @@ class Logger:
         return True
 
     def flush(self) -> None:
-        """What is not written in time stays queued, and the library says why."""
-        self._lib.rollway_logger_flush(WAIT_MS)
+        """A destination that is only slow is no error: its lines stay queued."""
+        code = self._lib.rollway_logger_flush(WAIT_MS)
+        if code and (code != E_TIMEOUT or self._has_open_breaker()):
+            raise _error(code)
+
+    def _has_open_breaker(self) -> bool:
+        stats, i = AppenderStats(sizeof(AppenderStats)), 0
+        while not stats.breaker and self._lib.rollway_logger_get_appender_stats(i, stats) == 0:
+            i += 1
+        return bool(stats.breaker)

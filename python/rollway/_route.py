@@ -63,9 +63,11 @@ class Route:
 
     def close(self) -> None:
         self.is_open = False
-        if self.setup == logger.setup:
-            logger.flush()
-        self.output.close()
+        try:
+            self.output.close()
+        finally:
+            if self.setup == logger.setup:
+                logger.flush()
 
 
 def _close_outputs() -> None:

@@ -63,15 +63,13 @@ class Setup(NamedTuple):
         return self._replace(settings=rest)
 
     def with_defaults(self) -> dict[str, str]:
-        """Python chooses by level, and a call waits rather than loses its line. Python fills a ring
-        too slowly for the library's usual polling to be worth its cost."""
-        defaults = {"level": "trace", "overflow": "block", "poll": "5ms"}
+        """Python chooses by level. It fills a ring too slowly for the library's usual polling to be
+        worth its cost."""
+        defaults = {"level": "trace", "poll": "5ms"}
         if self._is_plain_console() and ".type" not in os.environ.get("ROLLWAY_LOG", ""):
             defaults["mode"] = "sync"  # in case its settings need the logger
         if not self._appenders("broker"):  # for which each error would become a request
             defaults["write.level"] = "error"
-        for appender in self._appenders("file") + self._appenders("console"):
-            defaults[appender + "overflow"] = "breaker"
         if self.service != self.application:
             for appender in self._appenders("broker"):
                 defaults[appender + "service"] = f'"{self.service}"'

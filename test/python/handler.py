@@ -304,7 +304,7 @@ def with_structlog(last):
     needs("structlog")
     run(f"""
         import structlog
-        start().setFormatter(logging.Formatter("%(message)s"))  # as structlog's manual has it
+        start()
         structlog.configure([structlog.stdlib.{last}],
                             logger_factory=structlog.stdlib.LoggerFactory())
         bound = structlog.get_logger("shop").bind(user=7)
@@ -540,96 +540,68 @@ def masks(how):
     """, "opensesame")
     text = text_of("app.log")
     assert "opensesame" not in text and "OSError: db://shop:***" in text, text
-    same(("OSError", 7), (lines()[0]["exception.type"], lines("kept.log")[0]["order"]))
+    same(("Filter" in how, 7), ("order" in lines()[0], lines("kept.log")[0]["order"]))
 
 
-FORMATTERS = r"""
-import datetime, hashlib, json, re, textwrap, uuid
-plain = logging.Formatter().format
-USUAL = {*vars(logging.makeLogRecord({})), "message"}
-def extra(r): return {k: v for k, v in vars(r).items() if k not in USUAL}
-def changed(r, **attributes): return vars(r).update(attributes) or r
-def as_json(r, **fields): return json.dumps({"text": plain(r), **fields}, sort_keys=True)
-def use(how): handler.setFormatter(type("Own", (logging.Formatter,), dict(format=how, n=0))())
-def failure(text):
-    try:
-        raise OSError(text)
-    except OSError as e:
-        return e
-handler = start()
-"""
-
-
-@scenario("a formatter that masks nothing costs a line no field")
+@scenario("with a formatter, its text is the line, as with FileHandler")
 def _():
-    run(FORMATTERS + textwrap.dedent(r"""
-        def numbered(self, r):
-            self.n += 1
-            return f"{self.n} {plain(r)}"
-        for how in (
-            numbered,
-            lambda _, r: f"[{getattr(r, 'request', '-')}] {plain(r)}",
-            lambda _, r: logging.Formatter("%(request)s %(order)d %(message)s").format(r),
-            lambda _, r: plain(changed(r, msg=f"\x1b[31m{r.msg}\x1b[0m", levelname="E")),
-            lambda _, r: plain(changed(r, request=f"<{r.request}>")) + r.request,
-            lambda _, r: f"{vars(r).pop('request', '')} {plain(r)}",
-            lambda _, r: f"{datetime.datetime.now().isoformat()} {uuid.uuid4()} {plain(r)}",
-            lambda _, r: plain(r).upper(),
-            lambda _, r: plain(r).replace("\n", "\\n"),
-            lambda _, r: textwrap.indent(plain(r), "shop 12 | "),
-            lambda _, r: plain(r) + "".join(f" {k}={v!r}" for k, v in extra(r).items()),
-            lambda _, r: as_json(r),
-            lambda _, r: as_json(r, **extra(r)),
-            lambda _, r: re.sub(r"password=\S+", "password=***", plain(r)),
-            lambda _, r: f"{r.levelname}: {r.getMessage()}",  # without the traceback
-            lambda _, r: plain(r)[:60],
-        ):
-            use(how)
-            fields = dict(request="r1", order=4711, cart={"é": [1, None], "a": True}, note=None)
-            for _ in range(2):
-                log.error('sold "%s"\nin Köln', "tea", exc_info=failure("4711 1t2"), extra=fields)
-    """))
-    got = lines()
-    wanted = dict(request="r1", order=4711, cart={"é": [1, None], "a": True}, note=None)
-    same([wanted] * 32, [{key: line.get(key, "lost") for key in wanted} for line in got])
-    same([True] * 28 + [False] * 4, ["exception.stacktrace" in line for line in got])
-    same(["1", "2"], [line["message"][0] for line in got[:2]])
+    run(r"""
+        import json
+        class Allowed(logging.Formatter):
+            def format(self, record): return json.dumps([record.msg, record.order])
+        log.handlers = [rollway.Handler("ours"), rollway.Handler("second"),
+                        logging.FileHandler("theirs", encoding="utf-8")]
+        for formatter in Allowed(), logging.Formatter("%(message)s"), logging.Formatter("%(order)d"):
+            for handler in log.handlers:
+                handler.setFormatter(formatter)
+            fields = dict(order=7, card="4111")
+            log.warning('sold "%s"\nin Köln', "tea", extra=fields)
+            log.error("failed", exc_info=OSError("disk"), stack_info=True, extra=fields)
+    """)
+    same([text_of("theirs")] * 2, [text_of("ours"), text_of("second")])
 
 
-@scenario("a formatter that masks costs a line only the fields with the secret")
+@scenario("an appender's own format gets the text as its message, and keep_fields adds fields")
 def _():
-    run(FORMATTERS + textwrap.dedent(r"""
-        S = sys.argv[1]
-        def sub(pattern): return lambda _, r: re.sub(pattern, "***", plain(r))
-        def masked_json(_, r):
-            return as_json(r, **{k: "***" if k == "secret" else v for k, v in extra(r).items()})
-        for how, message, value, error in (
-            (sub(S), "paid", S, None),
-            (sub(r"(?<=secret=).*"), "paid", S, None),
-            (sub(r'(?<="secret": ")[^"]*'), "paid", S, None),
-            (sub(r"(?<=pin )\S+"), f"pin {S}", [f"x{S}x"], None),
-            (sub(r"(?<=pin )\S+"), f"pin tok{S}", S, None),
-            (sub(r"(?<=pin )\S+"), "pin !#$%", "!#$%", None),
-            (sub(r"(?<=pin )\S+"), "user bob pin bob", "bob", None),
-            (sub(r"(?<=pin )\S+"), "paid", S, f"pin {S}"),
-            (lambda _, r: r.getMessage(), "paid", f"error: pin {S}", f"pin {S}"),
-            (lambda _, r: plain(changed(r, secret="***")), "paid", S, None),
-            (lambda _, r: vars(r).pop("secret", "") and plain(r), "paid", S, None),
-            (lambda _, r: plain(r) + r.secret[-2:], "paid", S, None),
-            (lambda _, r: plain(r) + " ***" * hasattr(r, "secret"), "paid", S, None),
-            (lambda _, r: f"{uuid.uuid4()} {plain(r)} " +
-                hashlib.md5(getattr(r, "secret", "").encode()).hexdigest(), "paid", S, None),
-            (masked_json, "paid", S, None),
-            (masked_json, "user bob", "bob", None),
-            (lambda _, r: plain(r) + str({k: v for k, v in extra(r).items() if k != "secret"}),
-             "paid", {"pin": S}, None),
-        ):
-            use(how)
-            log.error(message, exc_info=error and failure(error), extra=dict(secret=value, order=7))
-    """), "opensesame")
-    assert "opensesame" not in text_of("app.log"), text_of("app.log")
-    same([(None, ["secret"], 7)] * 17,
-         [(line.get("secret"), line.get("withheld"), line.get("order")) for line in lines()])
+    run("""
+        log.handlers = [rollway.Handler("app.log", JSON), rollway.Handler("kept", keep_fields=True)]
+        for handler in log.handlers:
+            handler.setFormatter(logging.Formatter("<%(message)s>"))
+        log.warning("paid", extra={"card": 4111})
+    """)
+    same([dict(level="warn", logger="shop", message="<paid>")], lines())
+    same("level=warn logger=shop msg=<paid> card=4111\n", text_of("kept").split(" ", 1)[1])
+
+
+@scenario("a formatter that fails writes nothing, and says so")
+def _():
+    done = run("""
+        start().setFormatter(logging.Formatter("%(order)d"))
+        log.warning("paid", extra={"card": 4111})
+    """, quiet=False)
+    same(([], True), (lines(), "--- Logging error ---" in done.stderr))
+
+
+@scenario("on a full disk the program continues, and flush, close and its end report the loss")
+def _():
+    done = run("""
+        def tell(function):
+            try:
+                function()
+            except OSError as e:
+                print(e)
+        handler = start("/dev/full", **{"journal.bytes": "1MiB",
+                                        "appender.file.breaker.failures": 1})
+        log.info("waits")
+        tell(handler.flush)
+        for _ in range(300):
+            log.info("x" * 20000)
+        tell(handler.close)
+        log.handlers = logging.root.handlers = []
+    """, quiet=False)
+    waiting, lost = done.stdout.splitlines()
+    assert "appender file cannot write" in waiting and "lines were lost" in lost, done.stdout
+    assert "lines were lost" in done.stderr, done.stderr
 
 
 @scenario("a list in the settings is a list of the library")
