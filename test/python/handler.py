@@ -551,7 +551,7 @@ def _():
             def format(self, record): return json.dumps([record.msg, record.order])
         log.handlers = [rollway.Handler("ours"), rollway.Handler("second"),
                         logging.FileHandler("theirs", encoding="utf-8")]
-        for formatter in Allowed(), logging.Formatter("%(message)s"), logging.Formatter("%(order)d"):
+        for formatter in Allowed(), *map(logging.Formatter, ["%(message)s", "%(order)d"]):
             for handler in log.handlers:
                 handler.setFormatter(formatter)
             fields = dict(order=7, card="4111")
