@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The processor time of a call with five extras through rollway.Handler, beside
-logging.FileHandler with the same formatter. The goal is a ratio of at most 1.5.
+logging.FileHandler with the same formatter. The goal is a ratio of at most 1.2.
 
 It measures as python_handler.py does, and needs python-json-logger, structlog, Celery and uvicorn.
 An argument sets the number of rounds.
@@ -29,6 +29,7 @@ def main() -> None:
     python_handler.ROUNDS = int(sys.argv[1]) if sys.argv[1:] else 15
     own = type("Own", (stock.json_class(),), {"process_log_record": lambda _, fields: fields})
     cases = {**stock.formatters(), "python-json-logger with an overridden method": own()}
+    cases["`logging.Formatter`"] = logging.Formatter(python_handler.USUAL)
     print("| formatter | `rollway.Handler` | `FileHandler` | ratio |\n|---|--:|--:|--:|")
     with tempfile.TemporaryDirectory() as directory:
         ours = rollway.Handler(f"{directory}/ours.log")

@@ -3,18 +3,20 @@
 
 Run it with a Python that has the package, such as build-pip/url/bin/python after script/try-pip.
 The time is that of the whole process until the lines are in the file, so the library's threads
-count. The handlers take turns; each figure, the ratio too, is the median of the rounds.
+count. The handlers take turns; each figure, the ratio too, is the median of the rounds. The goal
+for an error is a ratio of at most 2. An argument sets the number of rounds.
 """
 import logging
 import os
 import statistics
+import sys
 import tempfile
 import time
 from typing import Callable
 
 import rollway
 
-ROUNDS, CALLS = 101, 1000
+ROUNDS, CALLS = int(sys.argv[1]) if sys.argv[1:] else 101, 1000
 USUAL = "%(asctime)s %(levelname)s %(name)s %(message)s"
 FIELDS = {"user": 7, "total": 12.5, "ip": "192.0.2.1"}
 log = logging.Logger("shop")

@@ -61,6 +61,12 @@ static uint64_t now_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
+/* Of all threads. */
+static double cpu_seconds(void)
+{
+    return (double)clock() / CLOCKS_PER_SEC;
+}
+
 static void rest(long ns)
 {
     nanosleep(&(struct timespec){.tv_nsec = ns}, NULL);
@@ -202,16 +208,16 @@ static struct options parse(int argc, char **argv)
 }
 
 static void report(const struct options *o, const struct loggers_peer *peer, uint64_t *all,
-                   size_t n, double scale, double seconds)
+                   size_t n, double scale, double seconds, double cpu)
 {
     unsigned long bytes, there = lines(o->file, &bytes);
     unsigned long calls = (unsigned long)o->threads * (o->bursts + WARM_UP) * BURST;
     qsort(all, n, sizeof(*all), ascending);
     printf("{\"library\": \"%s\", \"scenario\": \"%s\", \"mode\": \"%s\", \"threads\": %u, "
            "\"calls\": %lu, "
-           "\"lines\": %lu, \"bytes\": %lu, \"seconds\": %.6f",
+           "\"lines\": %lu, \"bytes\": %lu, \"seconds\": %.6f, \"cpu_seconds\": %.6f",
            peer->name, o->scenario ? "order" : "numbers", mode_names[o->mode], o->threads, calls,
-           there, bytes, seconds);
+           there, bytes, seconds, cpu);
     if (n)
         printf(", \"samples\": %zu, \"p50\": %.2f, \"p99\": %.2f, \"p999\": %.2f, \"max\": %.2f", n,
                percentile(all, n, 0.5) * scale, percentile(all, n, 0.99) * scale,
@@ -240,6 +246,7 @@ int loggers_main(int argc, char **argv, const struct loggers_peer *peer)
             die("pthread_create");
     }
     uint64_t from = now_ns();
+    const double cpu_before = cpu_seconds();
     pthread_barrier_wait(&ready);
     for (unsigned i = 0; i < o.threads; i++) {
         pthread_join(callers[i].id, NULL);
@@ -248,7 +255,8 @@ int loggers_main(int argc, char **argv, const struct loggers_peer *peer)
     }
     peer->stop();
     double seconds = (double)(now_ns() - from) * 1e-9;
-    report(&o, peer, all, n, o.mode == COLD ? tick : tick / BURST, seconds);
+    report(&o, peer, all, n, o.mode == COLD ? tick : tick / BURST, seconds,
+           cpu_seconds() - cpu_before);
     free(all);
     return 0;
 }

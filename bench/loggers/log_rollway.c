@@ -1,5 +1,4 @@
-/* This library, with its settings as they are but for a full ring, where the call waits: as most
- * peers do. */
+/* This library, with its default settings. */
 #include <stdio.h>
 #include <stdlib.h>
 #include "rollway/logger.h"
@@ -7,9 +6,7 @@
 static void loggers_start(const char *path)
 {
     char settings[4400];
-    snprintf(settings, sizeof(settings),
-             "overflow = block\nappender.file.overflow = block\nappender.file.type = "
-             "file\nappender.file.path = %s\n",
+    snprintf(settings, sizeof(settings), "appender.file.type = file\nappender.file.path = %s\n",
              path);
     struct rollway_logger_options o = {
         .size = sizeof(o), .name = "bench-loggers", .settings = settings};

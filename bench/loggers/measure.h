@@ -23,11 +23,17 @@ static const char *const loggers_paths[8] = {
     "/api/v2/orders/90112/payments",  "/static/img/products/6/large",
     "/api/v1/carts/55121/line-items", "/api/v2/orders/7/shipments/12"};
 
+/* As a measured duration has, it has 16 or 17 digits. A multiplication costs the loop least. */
+static inline double loggers_measured(unsigned i)
+{
+    return (double)(i + 1) * (1.0 / 3001);
+}
+
 static uint64_t loggers_numbers(unsigned first, unsigned n)
 {
     uint64_t from = loggers_ticks();
     for (unsigned i = first; i < first + n; i++)
-        LOGGERS_NUMBERS((int)i, (int)n, (double)i);
+        LOGGERS_NUMBERS((int)i, (int)n, loggers_measured(i));
     return loggers_ticks() - from;
 }
 
@@ -35,7 +41,7 @@ static uint64_t loggers_order(unsigned first, unsigned n)
 {
     uint64_t from = loggers_ticks();
     for (unsigned i = first; i < first + n; i++)
-        LOGGERS_ORDER((int)i, (double)i * 0.25, loggers_ips[i % 8], loggers_paths[i % 8]);
+        LOGGERS_ORDER((int)i, loggers_measured(i), loggers_ips[i % 8], loggers_paths[i % 8]);
     return loggers_ticks() - from;
 }
 

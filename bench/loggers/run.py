@@ -32,7 +32,7 @@ class Peers:
 
     def __init__(self, args):
         self.args, self.src = args, os.environ.get("ROLLWAY_PEERS", "")
-        self.programs, self.decompressor = {}, None
+        self.programs = {}
 
     def at(self, *parts):
         return os.path.join(self.src, *parts)
@@ -87,27 +87,17 @@ class Peers:
         if out.returncode:
             say("NanoLog is left out: " + (out.stderr.strip().splitlines() or ["?"])[-1])
             return
-        self.decompressor = os.path.join(runtime, "decompressor")
         self.compile("nanolog", "c++", "-I" + runtime, *(os.path.join(runtime, f + ".cc") for f in NANOLOG),
                      os.path.join(runtime, "testHelper", "GeneratedCode.o"))
 
-    def lines(self, path):
-        """Of a binary log: what its own tool makes of it."""
-        p = subprocess.Popen([self.decompressor, "decompress", path], stdout=subprocess.PIPE)
-        n = sum(b" message with numbers " in line or b"order accepted" in line for line in p.stdout)
-        p.wait()
-        return n
 
-
-def measure(args, peers, name, program, mode, scenario, threads, bursts):
+def measure(args, name, program, mode, scenario, threads, bursts):
     path = os.path.join(args.dir, "peer.log")
     argv = [program, "--file", path, "--scenario", scenario, "--mode", mode, "--threads", str(threads), "--bursts", str(bursts)]
     try:
         # NanoLog opens a file where it is started, whatever it is told later.
         out = subprocess.run(argv, capture_output=True, text=True, timeout=120, cwd=args.dir)
         row = json.loads(out.stdout.splitlines()[-1])
-        if name in BINARY and mode == "through":
-            row["lines"] = peers.lines(path)
     except (subprocess.TimeoutExpired, IndexError, ValueError) as e:
         say(f"{name} {mode} {scenario} {threads}: left out of this round: {type(e).__name__}")
         row = None
@@ -125,7 +115,7 @@ def is_far_behind(rows: dict[str, list[dict[str, float]]], name: str) -> bool:
     return best[name] > FAR_BEHIND * best[OURS] > 0
 
 
-def rounds(args, peers, programs, mode, scenario, threads):
+def rounds(args, programs, mode, scenario, threads):
     """Per library, all rounds' rows. Each round begins with another library."""
     rows = {name: [] for name in programs}
     bursts = {"warm": args.bursts // threads, "busy": args.bursts // threads,
@@ -135,7 +125,7 @@ def rounds(args, peers, programs, mode, scenario, threads):
         if i == FEW_ROUNDS:
             names = [name for name in names if not is_far_behind(rows, name)]
         for name in names[i % len(names):] + names[:i % len(names)]:
-            row = measure(args, peers, name, programs[name], mode, scenario, threads, max(1, bursts))
+            row = measure(args, name, programs[name], mode, scenario, threads, max(1, bursts))
             if row:
                 rows[name].append(row)
     return {name: r for name, r in rows.items() if r}
@@ -156,8 +146,8 @@ def verdict(best, name, field):
     return "level" if abs(ratio - 1) < 0.005 else "ok" if ratio < 1 else "BEHIND"
 
 
-def latency(args, peers, programs, mode, scenario, threads):
-    rows = rounds(args, peers, programs, mode, scenario, threads)
+def latency(args, programs, mode, scenario, threads):
+    rows = rounds(args, programs, mode, scenario, threads)
     best = {n: {f: min(r[f] for r in rs) for f in (*FIELDS, "max")} for n, rs in rows.items()}
     for n, rs in rows.items():
         best[n].update({f + "_median": statistics.median(r[f] for r in rs) for f in FIELDS})
@@ -178,17 +168,19 @@ def latency(args, peers, programs, mode, scenario, threads):
                     "target": {f: verdict(best, name, f) for f in COLUMNS} if verdict(best, name, "p50") else None})
 
 
-def throughput(args, peers, programs, scenario):
-    rows = rounds(args, peers, {n: p for n, p in programs.items() if n != FLOOR}, "through", scenario, 1)
+def throughput(args, programs, scenario):
+    """Of the libraries that write lines. A binary file leaves the formatting to a later step."""
+    rows = rounds(args, {n: p for n, p in programs.items() if n not in BINARY | {FLOOR}}, "through", scenario, 1)
     say(f"\n{WORDS[scenario]}, 1 thread, {args.records} records back to back until they are in the file: median of {rounds_of(args, 'through')} rounds")
-    say(f"{'library':<10}{'records/s':>14}{'lost':>12}{'bytes/record':>14}")
+    say(f"{'library':<10}{'records/s':>14}{'lost':>12}{'bytes/record':>14}{'CPU ns/line':>14}{'ours / theirs':>15}")
+    cpu = {n: statistics.median(r["cpu_seconds"] / max(1, r["lines"]) * 1e9 for r in rs) for n, rs in rows.items()}
     median = {n: statistics.median(min(r["lines"], r["calls"]) / r["seconds"] for r in rs) for n, rs in rows.items()}
     for name, rate in sorted(median.items(), key=lambda item: -item[1]):
         lost = statistics.median(max(0, r["calls"] - r["lines"]) / r["calls"] for r in rows[name])
         size = statistics.median(r["bytes"] / max(1, r["lines"]) for r in rows[name])
-        say(f"{name:<10}{rate:>14,.0f}{lost:>11.1%} {size:>13.0f}")
+        say(f"{name:<10}{rate:>14,.0f}{lost:>11.1%} {size:>13.0f}{cpu[name]:>14.0f}{cpu[OURS] / cpu[name]:>15.2f}")
         save(args, {"case": "throughput", "library": name, "scenario": scenario, "unit": "records/s", "written_per_s": rate,
-                    "lost_share": lost, "bytes_per_record": size, "rounds": len(rows[name])})
+                    "lost_share": lost, "bytes_per_record": size, "cpu_ns": cpu[name], "rounds": len(rows[name])})
 
 
 def short_process(args: argparse.Namespace) -> None:
@@ -238,10 +230,10 @@ def main():
         for threads in (1, 4):
             for scenario in ("numbers", "order"):
                 if args.only in (None, mode):
-                    latency(args, peers, programs, mode, scenario, threads)
+                    latency(args, programs, mode, scenario, threads)
     for scenario in ("numbers", "order"):
         if args.only in (None, "through"):
-            throughput(args, peers, programs, scenario)
+            throughput(args, programs, scenario)
     if args.only in (None, "process"):
         short_process(args)
     return 0
