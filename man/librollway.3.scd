@@ -66,6 +66,7 @@ with their defaults.
 *rollway_log_commit*, *rollway_log_committed*, *rollway_log_forget*
 	Durably store, return and delete the offset at which a named reader resumes. A read-only handle can commit too.
 	After a truncation, commits fail with *ROLLWAY_E_FENCED* until the handle has fetched that offset again.
+	If the log was recreated or restored, both commits and lookups fail with that error until the log is opened again.
 
 *rollway_log_refresh*, *rollway_log_find_intact*
 	Update the offsets of a read-only handle; find the first intact record after a corrupt batch.

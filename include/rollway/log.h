@@ -258,6 +258,8 @@ ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
  * stored in the log's directory, also through a read-only handle. A name has 1 to 48 ASCII
  * letters, digits, '.', '_' and '-'. Committed offsets do not hold back trimming or retention. When
  * a truncation or a crash removes records, committed offsets above the new end move back to it.
+ * If the log was deleted, recreated, restored or replaced by a copy after a handle was opened,
+ * commit and committed fail with FENCED on that handle: open the log again.
  */
 
 /* Durable when it returns. Errors: INVAL, RANGE (negative, or above the end), PERM, FULL, IO,

@@ -35,7 +35,8 @@ class RangeError(Error):
 
 
 class TruncatedError(Error):
-    """commit() was rejected because the log was truncated. Read again from committed()."""
+    """commit() was rejected because the log was truncated. Read again from committed().
+    If that raises it too, the log was recreated or restored: open it again."""
 
 
 class NotFoundError(Error):

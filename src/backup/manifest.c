@@ -170,7 +170,9 @@ static bool skip_source_name(const char *name, const char **ret_rest)
     static const char *const suffixes[] = {RW_SUFFIX_LOG, RW_SUFFIX_SNAPSHOT};
     const char *rest = skip_metadata_snapshot(name);
     if (!rest)
-        rest = rw_reader_skip_file_name(name);
+        rest = rw_reader_skip_file_name(name, RW_READER_SUFFIX);
+    if (!rest)
+        rest = rw_reader_skip_file_name(name, RW_READER_PROGRESS_SUFFIX);
     if (rest && *rest == '.') {
         *ret_rest = rest;
         return true;

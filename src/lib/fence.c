@@ -33,6 +33,27 @@ int rollway_fence_generation(const struct rollway_log *log, uint64_t *ret_genera
     return RW_OK;
 }
 
+int rollway_fence_open(struct rollway_log *log)
+{
+    const int rc = rollway_identity_open(log);
+    return rc ? rc : rollway_fence_generation(log, &log->fence.at_open);
+}
+
+void rollway_fence_close(struct rollway_log *log)
+{
+    rw_file_close(log->fence.identity.file);
+    rw_free(log->fence.fetches);
+}
+
+int rollway_fence_lock(struct rollway_log *log, struct rw_file **ret_lock)
+{
+    if (log->is_partition)
+        return RW_OK;
+    const int rc = rw_file_open_in(log->env, log->dir, GENERATION_NAME,
+                                   RW_OPEN_WRITE | RW_OPEN_CREATE, ret_lock);
+    return rc ? rc : rollway_lock_file(log, *ret_lock, ROLLWAY_FILE_LOCK_MS);
+}
+
 int rollway_fence_raise(const struct rollway_log *log)
 {
     struct rw_file *file = NULL;

@@ -123,7 +123,7 @@ void rollway_handle_free(struct rollway_log *log)
     struct rw_sync *sync = log->env->sync;
     rw_builder_deinit(&log->builder);
     rw_free(log->headers);
-    rw_free(log->fence.fetches);
+    rollway_fence_close(log);
     if (log->grown)
         sync->cond_free(sync, log->grown);
     if (log->append)
@@ -242,7 +242,7 @@ static int open_log(struct rollway_log *log)
     if (!rc)
         rc = rollway_find_place(log);
     if (!rc)
-        rc = args.read_only ? rollway_fence_generation(log, &log->fence.at_open)
+        rc = args.read_only ? rollway_fence_open(log)
                             : rollway_lock(log, log->options.lock_timeout_ms);
     if (!rc)
         rc = rollway_load_state(log, &args);

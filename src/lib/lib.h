@@ -13,6 +13,7 @@
 #include "batch/batch.h"
 #include "batch/plain.h"
 #include "env/env.h"
+#include "lib/identity.h"
 #include "log/datadir/inventory.h"
 #include "log/log.h"
 #include "log/format/path.h"
@@ -49,6 +50,7 @@ struct rollway_fence {
     uint64_t at_open; /* for readers that are not listed */
     struct rollway_fetch *fetches;
     size_t n, cap;
+    struct rollway_identity identity;
 };
 
 struct rollway_log {
@@ -203,6 +205,14 @@ bool rollway_reserve_release(const struct rollway_log *log);
 
 /* ---- fence.c ---- */
 
+/* How long a call waits for the lock of a reader's file, of the identity, or of the generation. */
+enum { ROLLWAY_FILE_LOCK_MS = 60000 };
+/* Notes the identity and the generation of the log that the handle is about to read. */
+RW_MUST int rollway_fence_open(struct rollway_log *log);
+void rollway_fence_close(struct rollway_log *log);
+/* A truncation holds this lock from before it lowers the readers' offsets until the records are
+ * gone. The caller closes what it finds in *ret_lock, also after a failure. */
+RW_MUST int rollway_fence_lock(struct rollway_log *log, struct rw_file **ret_lock);
 RW_MUST int rollway_fence_generation(const struct rollway_log *log, uint64_t *ret_generation);
 /* Begins a new generation. Only the writer calls it. */
 RW_MUST int rollway_fence_raise(const struct rollway_log *log);
@@ -215,7 +225,8 @@ uint64_t rollway_fence_known(struct rollway_log *log, const char *reader);
 /* Fences all readers and moves committed offsets above `end` back to it, before those offsets are
  * assigned again. */
 RW_MUST int rollway_rewind_readers(struct rollway_log *log, int64_t end);
-/* For a writer that opens: rewinds if a committed offset is above the end of the log. */
+/* For a writer that opens: rewinds if a committed offset is above the end of the log, and gives the
+ * log its identity. */
 RW_MUST int rollway_recover_readers(struct rollway_log *log);
 
 /* ---- threads.c ---- */

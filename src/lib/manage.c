@@ -76,7 +76,7 @@ static int64_t batch_start(struct rollway_log *log, int64_t offset)
     return first;
 }
 
-static int cut(struct rollway_log *log, int64_t offset)
+static int cut_locked(struct rollway_log *log, int64_t offset)
 {
     /* A recovery point above the cut would vouch for what is appended below it. First, because a
      * cut can not be taken back when this fails. */
@@ -90,6 +90,16 @@ static int cut(struct rollway_log *log, int64_t offset)
     atomic_fetch_add(&log->cuts, 1);
     /* Until now, a reader could fetch its offset and read the old records again. */
     return rc ? rc : rollway_rewind_readers(log, offset);
+}
+
+static int cut(struct rollway_log *log, int64_t offset)
+{
+    struct rw_file *lock = NULL;
+    int rc = rollway_fence_lock(log, &lock);
+    if (!rc)
+        rc = cut_locked(log, offset);
+    rw_file_close(lock);
+    return rc;
 }
 
 unsigned rollway_cuts(struct rollway_log *log)

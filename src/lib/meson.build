@@ -1,6 +1,6 @@
 # librollway: the public C API of include/rollway/log.h over log and os. Only rollway_* leaves the shared
 # library (visibility and version script).
-lib_sources = files('error.c', 'place.c', 'lock.c', 'state.c', 'fence.c', 'reserve.c', 'reader_file.c', 'follow.c', 'handle.c',
+lib_sources = files('error.c', 'place.c', 'lock.c', 'state.c', 'identity.c', 'fence.c', 'reserve.c', 'reader_file.c', 'follow.c', 'handle.c',
   'append.c', 'readers.c', 'manage.c', 'cursor.c', 'retention.c', 'compact.c', 'threads.c', 'open.c')
 lib_deps = [log, os_files, dep_threads]
 lib_map = meson.current_source_dir() / 'rollway.map'

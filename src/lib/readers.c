@@ -8,12 +8,12 @@
 
 #include "base/order.h"
 #include "lib/reader_file.h"
+#include "lib/sent_offset.h"
 #include "log/format/checkpoint.h"
 #include "log/format/reader_name.h"
 
-enum { LOCK_TIMEOUT_MS = 60000 };
-
-static int path_of(struct rollway_log *log, const char *reader, struct rw_path *ret_path)
+static int path_of(struct rollway_log *log, const char *reader, const char *ending,
+                   struct rw_path *ret_path)
 {
     char name[sizeof(RW_READER_PREFIX) + RW_READER_BYTES_MAX];
     const size_t n = rw_reader_span(reader);
@@ -28,8 +28,7 @@ static int path_of(struct rollway_log *log, const char *reader, struct rw_path *
                             "%s is a broker's partition: use a consumer group to commit offsets",
                             log->dir);
     snprintf(name, sizeof(name), RW_READER_PREFIX "%.*s", RW_READER_BYTES_MAX, reader);
-    return rollway_fail_code(log, rw_path_join(ret_path, log->dir, name, RW_READER_SUFFIX),
-                             log->dir);
+    return rollway_fail_code(log, rw_path_join(ret_path, log->dir, name, ending), log->dir);
 }
 
 static int load(struct rollway_log *log, const char *path, int64_t *ret_offset)
@@ -48,22 +47,30 @@ static bool has_no_offset(int code)
     return code == RW_E_NOT_FOUND || code == RW_E_CORRUPT;
 }
 
-static int check_generation(const struct rollway_log *log, uint64_t known)
+static int check_fence(struct rollway_log *log, uint64_t known)
 {
     uint64_t generation;
-    const int rc = rollway_fence_generation(log, &generation);
+    int rc = rollway_identity_check(log);
+    if (!rc)
+        rc = rollway_fence_generation(log, &generation);
     return rc || generation == known ? rc : RW_E_FENCED;
 }
 
-/* The check is made under the file's lock: a truncation either fences this commit or rewinds it. */
+int rollway_reader_check_fence(struct rollway_log *log, const char *reader)
+{
+    return check_fence(log, rollway_fence_known(log, reader));
+}
+
+/* The check is made under the file's lock: a truncation either fences this commit or rewinds it.
+ * It follows the open, so the file belongs to the log that passes the check. */
 static int store(struct rollway_log *log, const char *path, int64_t offset, uint64_t generation)
 {
     struct rw_file *file = NULL;
     int rc = rw_vfs_open(log->env->vfs, path, RW_OPEN_WRITE | RW_OPEN_CREATE, &file);
     if (!rc)
-        rc = rollway_lock_file(log, file, LOCK_TIMEOUT_MS);
+        rc = rollway_lock_file(log, file, ROLLWAY_FILE_LOCK_MS);
     if (!rc)
-        rc = check_generation(log, generation);
+        rc = check_fence(log, generation);
     if (!rc)
         rc = rollway_reader_file_store(file, log->dir, offset);
     if (rc == RW_E_FULL && file && rollway_reserve_release(log)) {
@@ -74,12 +81,25 @@ static int store(struct rollway_log *log, const char *path, int64_t offset, uint
     return rc;
 }
 
-int rollway_log_commit(struct rollway_log *log, const char *reader, int64_t offset)
+static int report_fence(struct rollway_log *log, const char *reader, int64_t offset)
+{
+    const int rc = rollway_identity_check(log);
+    return rc ? rc
+              : rollway_fail(log, RW_E_FENCED,
+                             "cannot commit offset %lld: the log was truncated; reader %s must "
+                             "fetch its committed offset and read again from there",
+                             (long long)offset, reader);
+}
+
+static int commit_to_file(struct rollway_log *log, const char *reader, const char *ending,
+                          int64_t offset)
 {
     struct rw_path path;
-    if (!log || !reader)
-        return rollway_fail_null(log);
-    int rc = path_of(log, reader, &path);
+    int rc = path_of(log, reader, ending, &path);
+    if (!rc)
+        rc = rollway_identity_check(log);
+    if (!rc)
+        rc = rollway_identity_assign(log);
     if (!rc)
         rc = rollway_log_refresh(log);
     if (rc)
@@ -87,17 +107,39 @@ int rollway_log_commit(struct rollway_log *log, const char *reader, int64_t offs
     const uint64_t generation = rollway_fence_known(log, reader);
     const int64_t end = rollway_log_end_offset(log);
     const bool is_inside = offset >= 0 && offset <= end;
-    rc = is_inside ? store(log, path.s, offset, generation) : check_generation(log, generation);
+    rc = is_inside ? store(log, path.s, offset, generation) : check_fence(log, generation);
     if (rc == RW_E_FENCED)
-        return rollway_fail(log, rc,
-                            "cannot commit offset %lld: the log was truncated; reader %s must "
-                            "fetch its committed offset and read again from there",
-                            (long long)offset, reader);
+        return report_fence(log, reader, offset);
     if (!rc && !is_inside)
         return rollway_fail(log, RW_E_RANGE,
                             "cannot commit offset %lld: it is outside of [0, %lld]",
                             (long long)offset, (long long)end);
     return rollway_fail_code(log, rc, path.s);
+}
+
+int rollway_log_commit(struct rollway_log *log, const char *reader, int64_t offset)
+{
+    return log && reader ? commit_to_file(log, reader, RW_READER_SUFFIX, offset)
+                         : rollway_fail_null(log);
+}
+
+int rollway_sent_offset_store(struct rollway_log *log, const char *reader, int64_t offset)
+{
+    return commit_to_file(log, reader, RW_READER_SENT_SUFFIX, offset);
+}
+
+int rollway_sent_offset_load(struct rollway_log *log, const char *reader, int64_t *ret_offset)
+{
+    struct rw_path path;
+    int64_t offset = INT64_MAX;
+    int rc = path_of(log, reader, RW_READER_SENT_SUFFIX, &path);
+    if (rc)
+        return rc;
+    rc = load(log, path.s, &offset);
+    if (rc && !has_no_offset(rc))
+        return rollway_fail_code(log, rc, path.s);
+    *ret_offset = rw_min(offset, rollway_log_end_offset(log));
+    return RW_OK;
 }
 
 int rollway_log_committed(struct rollway_log *log, const char *reader, int64_t *ret_offset)
@@ -107,7 +149,9 @@ int rollway_log_committed(struct rollway_log *log, const char *reader, int64_t *
     uint64_t generation;
     if (!log || !reader || !ret_offset)
         return rollway_fail_null(log);
-    int rc = path_of(log, reader, &path);
+    int rc = path_of(log, reader, RW_READER_SUFFIX, &path);
+    if (!rc)
+        rc = rollway_identity_check(log);
     if (!rc)
         rc = rollway_fence_generation(log, &generation);
     if (!rc)
@@ -131,7 +175,7 @@ int rollway_log_forget(struct rollway_log *log, const char *reader)
     struct rw_path path;
     if (!log || !reader)
         return rollway_fail_null(log);
-    int rc = path_of(log, reader, &path);
+    int rc = path_of(log, reader, RW_READER_SUFFIX, &path);
     if (rc)
         return rc;
     rc = rw_file_remove(log->env, path.s);
@@ -146,16 +190,21 @@ struct rewind {
     bool is_needed;
 };
 
+static bool holds_offset(const char *name)
+{
+    return rw_reader_is_file_name(name) || rw_reader_has_file_name(name, RW_READER_SENT_SUFFIX);
+}
+
 static int rewind_reader(void *arg, const char *name)
 {
     const struct rewind *r = arg;
     struct rw_file *file = NULL;
     int64_t offset;
-    if (!rw_reader_is_file_name(name))
+    if (!holds_offset(name))
         return RW_OK;
     int rc = rw_file_open_in(r->log->env, r->log->dir, name, RW_OPEN_WRITE, &file);
     if (!rc)
-        rc = rollway_lock_file(r->log, file, LOCK_TIMEOUT_MS);
+        rc = rollway_lock_file(r->log, file, ROLLWAY_FILE_LOCK_MS);
     if (!rc)
         rc = rollway_reader_file_load(file, &offset);
     if (!rc && offset > r->end)
@@ -177,7 +226,7 @@ static int check_reader(void *arg, const char *name)
     struct rewind *r = arg;
     struct rw_path path;
     int64_t offset;
-    if (!rw_reader_is_file_name(name))
+    if (!holds_offset(name))
         return RW_OK;
     int rc = rw_path_join(&path, r->log->dir, name, NULL);
     if (!rc)
@@ -193,6 +242,8 @@ int rollway_recover_readers(struct rollway_log *log)
     int rc = vfs->ops->list(vfs, log->dir, check_reader, &r);
     if (!rc && r.is_needed)
         rc = rollway_rewind_readers(log, r.end);
-    return rc ? rollway_fail_code(log, rc, "rewinding committed offsets")
-              : rollway_fence_generation(log, &log->fence.at_open);
+    if (rc)
+        return rollway_fail_code(log, rc, "rewinding committed offsets");
+    rc = rollway_fence_open(log);
+    return rc ? rc : rollway_identity_assign(log);
 }

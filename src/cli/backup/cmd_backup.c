@@ -62,7 +62,7 @@ static bool is_state(const char *name)
     const char *suffix;
     return strcmp(name, RW_EPOCHS_NAME) == 0 || strcmp(name, RW_METADATA_NAME) == 0 ||
            strcmp(name, RW_CONTIGUOUS_NAME) == 0 || strcmp(name, RW_BACKUP_QUORUM_STATE) == 0 ||
-           rw_backup_is_metadata_snapshot(name) || rw_reader_is_file_name(name) ||
+           rw_backup_is_metadata_snapshot(name) || rw_reader_is_backed_up(name) ||
            (rw_name_parse(name, &offset, &suffix) && strcmp(suffix, RW_SUFFIX_SNAPSHOT) == 0);
 }
 
@@ -99,7 +99,7 @@ static int store(struct backup *b, const char *from, const char *to, const char 
     if (strlen(name) >= sizeof(f.name))
         return RW_E_TOO_BIG;
     memcpy(f.name, name, strlen(name) + 1);
-    int rc = rw_reader_is_file_name(name) ? store_reader(&b->copy, from, to, &f, &copied)
+    int rc = rw_reader_is_backed_up(name) ? store_reader(&b->copy, from, to, &f, &copied)
                                           : rw_backup_store(&b->copy, from, to, &f, &copied);
     if (!rc)
         rw_backup_add_file(files, &f);

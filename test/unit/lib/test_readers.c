@@ -85,12 +85,64 @@ static void a_torn_commit_leaves_the_previous_one(void **state)
     assert_int_equal(rollway_log_close(log), 0);
 }
 
+static void run_script(const struct fixture *f, const char *script)
+{
+    char command[512];
+    snprintf(command, sizeof(command), "d=%s; %s", f->dir, script);
+    assert_int_equal(system(command), 0);
+}
+
+static void assert_replacement_fences(const struct fixture *f, const char *before,
+                                      const char *replace, int64_t offset_afterwards)
+{
+    struct rollway_log *log = open_with_five(f);
+    assert_int_equal(rollway_log_commit(log, "a", 2), 0);
+    assert_int_equal(rollway_log_close(log), 0);
+    run_script(f, before);
+    struct rollway_log *reader = open_with(f, (struct rollway_log_options){.read_only = 1});
+    assert_int_equal(committed(reader, "a"), 2);
+    run_script(f, replace);
+    log = open_with_five(f);
+    assert_int_equal(rollway_log_flush(log), 0);
+    assert_int_equal(rollway_log_commit(reader, "a", 4), ROLLWAY_E_FENCED);
+    assert_non_null(strstr(rollway_log_error(reader), "replaced"));
+    assert_int_equal(committed(reader, "a"), ROLLWAY_E_FENCED);
+    assert_int_equal(committed(log, "a"), offset_afterwards);
+    assert_int_equal(rollway_log_close(reader), 0);
+    assert_int_equal(rollway_log_close(log), 0);
+}
+
+static void a_recreated_log_fences_its_readers(void **state)
+{
+    assert_replacement_fences(*state, "true", "rm -r $d", ROLLWAY_E_NOT_FOUND);
+    assert_replacement_fences(*state, "true", "rm $d/*", ROLLWAY_E_NOT_FOUND);
+    assert_replacement_fences(*state, "rm $d/log-id", "rm -r $d", ROLLWAY_E_NOT_FOUND);
+}
+
+static void a_copy_keeps_the_offsets_and_fences_the_readers_of_the_original(void **state)
+{
+    assert_replacement_fences(*state, "cp -a $d $d.copy", "rm -r $d && mv $d.copy $d", 2);
+}
+
+static void a_log_that_gets_its_identity_later_stays_the_same(void **state)
+{
+    assert_int_equal(rollway_log_close(open_with_five(*state)), 0);
+    run_script(*state, "rm $d/log-id");
+    struct rollway_log *reader = open_with(*state, (struct rollway_log_options){.read_only = 1});
+    assert_int_equal(rollway_log_close(open_with_five(*state)), 0);
+    assert_int_equal(rollway_log_commit(reader, "a", 7), 0);
+    assert_int_equal(rollway_log_close(reader), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(any_handle_commits_in_both_directions),
         T(offsets_that_are_assigned_again_are_not_skipped),
         T(a_torn_commit_leaves_the_previous_one),
+        T(a_recreated_log_fences_its_readers),
+        T(a_copy_keeps_the_offsets_and_fences_the_readers_of_the_original),
+        T(a_log_that_gets_its_identity_later_stays_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
