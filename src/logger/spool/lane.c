@@ -131,6 +131,8 @@ int rw_lg_lane_remove(struct rw_lg_lane *l)
 
 int rw_lg_lane_save(struct rw_lg_lane *l, bool sync)
 {
+    if (!l->log)
+        return RW_OK;
     int rc = rw_lg_slot_store(&l->slot, &l->at, sizeof(l->at),
                               sync || l->spool->o.is_committed_by_owner);
     if (!rc && l->at.acked > rw_log_start(l->log)) {
@@ -162,6 +164,11 @@ static int load(struct rw_lg_lane *l, int64_t offset, struct rw_buf *out)
 {
     struct rw_log_range range;
     size_t got = 0;
+    if (!l->log) {
+        rw_buf_clear(out);
+        rw_buf_add(out, l->batch.p, l->batch.n);
+        return out->failed ? RW_E_NOMEM : RW_OK;
+    }
     int rc = rw_log_read(l->log, offset, INT64_MAX, 1, true, &range);
     if (rc)
         return rc;

@@ -43,7 +43,8 @@ int rw_lg_ship_init(struct rw_lg_ship *s, const struct rw_env *env, struct rw_di
                                ? options->request_timeout_us
                                : CONNECT_MS * 1000;
     o.backoff_us = BACKOFF_META_US;
-    int rc = rw_cluster_new(env, dialer, &o, &s->cluster);
+    s->cluster = options->cluster;
+    int rc = s->cluster ? RW_OK : rw_cluster_new(env, dialer, &o, &s->cluster);
     if (rc)
         return rc;
     s->cluster->lost = broker_left;
@@ -57,7 +58,8 @@ int rw_lg_ship_init(struct rw_lg_ship *s, const struct rw_env *env, struct rw_di
 void rw_lg_ship_deinit(struct rw_lg_ship *s)
 {
     s->cluster->lost = NULL;
-    rw_cluster_free(s->cluster);
+    if (!s->o.cluster)
+        rw_cluster_free(s->cluster);
     rw_arena_deinit(&s->arena);
     rw_buf_deinit(&s->batch);
     rw_buf_deinit(&s->scratch);
@@ -130,6 +132,8 @@ int rw_lg_ship_lanes(struct rw_lg_ship *s,
                                   : rw_client_fail(err, RW_E_NOMEM, "out of memory");
         }
     }
+    for (unsigned i = 0; i < s->n_lent && !rc; i++)
+        rc = each(s, s->lent[i], err);
     return rc;
 }
 
@@ -171,6 +175,8 @@ void rw_lg_ship_save(struct rw_lg_ship *s)
 void rw_lg_ship_report(struct rw_lg_ship *s, const char *words, int code)
 {
     char text[1600];
+    if (s->o.prepare)
+        return;
     if (!s->o.report) {
         rw_lg_report(words, s->o.appender, code);
         return;
@@ -182,6 +188,7 @@ void rw_lg_ship_report(struct rw_lg_ship *s, const char *words, int code)
 void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err)
 {
     char words[600];
+    s->failure = *err;
     atomic_fetch_add(&s->counts.failures, 1);
     bool opened =
         rw_lg_breaker_failed(&s->breaker, rw_mono_us(s->env->clock), rw_rand_u64(s->env->rand));
@@ -231,13 +238,23 @@ static void stamp(const struct rw_lg_ship *s, const struct rw_lg_lane *l, int64_
     rw_store_be32(b->p + 17, rw_batch_crc(b->p, b->n));
 }
 
-static int connection(struct rw_lg_ship *s, const struct rw_lg_lane *l,
-                      struct rw_client_conn **ret_conn, struct rw_client_err *err)
+static int32_t leader_of(struct rw_lg_ship *s, const struct rw_lg_lane *l)
 {
     const struct rw_topic *t = rw_cluster_topic(s->cluster, l->topic);
     int32_t partition = l->at.partition;
-    int32_t leader =
-        t && partition < t->n_partitions ? t->partitions[partition].leader : RW_ANY_NODE;
+    return t && partition < t->n_partitions ? t->partitions[partition].leader : RW_ANY_NODE;
+}
+
+static bool is_pipeline_full(struct rw_lg_ship *s, const struct rw_lg_lane *l)
+{
+    const struct rw_node *leader = rw_cluster_node(s->cluster, leader_of(s, l));
+    return leader && leader->conn && leader->conn->sent_n >= RW_CONN_PIPELINE_MAX;
+}
+
+static int connection(struct rw_lg_ship *s, const struct rw_lg_lane *l,
+                      struct rw_client_conn **ret_conn, struct rw_client_err *err)
+{
+    int32_t partition = l->at.partition, leader = leader_of(s, l);
     int rc = leader >= 0
                  ? rw_cluster_conn(s->cluster, leader, ret_conn, err)
                  : rw_client_fail(err, RW_E_AGAIN, "topic %s has no leader for partition %d",
@@ -308,6 +325,8 @@ static int send_next(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_clien
     struct rw_lg_flight *f = l->flight;
     struct rw_client_conn *c;
     int64_t first = f->next, end = first;
+    if (is_pipeline_full(s, l))
+        return RW_OK;
     if (f->unsaved + f->n >= RW_LG_WINDOW && save(l))
         return rw_client_fail(err, RW_E_IO, "the spool can not be written");
     int rc = rw_lg_lane_read(l, first, first < l->at.split_until, &s->scratch, &s->batch, &end);
@@ -321,7 +340,7 @@ static int send_next(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_clien
     if (rc)
         return rc == RW_E_AGAIN && rw_lg_ship_set_aside(s, l, err) ? RW_OK : rc;
     /* When the leader has moved, what the old one has is answered first. */
-    if ((f->n > 0 && c != f->conn) || c->sent_n >= RW_CONN_PIPELINE_MAX)
+    if (f->n > 0 && c != f->conn)
         return RW_OK;
     stamp(s, l, first, &s->batch);
     return send(s, l, first, end, c, err);
@@ -380,6 +399,15 @@ static int prepare(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_
     return wants(s, l, err) ? rw_lg_ship_prepare(s, l, err) : RW_OK;
 }
 
+static int prepare_all(struct rw_lg_ship *s, struct rw_client_err *err)
+{
+    if (!s->o.prepare)
+        return rw_lg_ship_lanes(s, prepare, err);
+    const int rc = s->o.prepare(s->o.prepare_arg, err);
+    s->stale = rc != RW_OK;
+    return rc;
+}
+
 int64_t rw_lg_ship_step(struct rw_lg_ship *s)
 {
     struct rw_client_err err = {0};
@@ -396,7 +424,7 @@ int64_t rw_lg_ship_step(struct rw_lg_ship *s)
     /* Questions are asked only while nothing is under way: they would wait behind it. */
     bool ask = may && (s->stale || rw_lg_ship_lanes(s, asks, &err));
     if (ask && s->in_flight == 0)
-        rc = rw_lg_ship_lanes(s, prepare, &err);
+        rc = prepare_all(s, &err);
     if (!rc && may && (!ask || s->in_flight == 0))
         rc = rw_lg_ship_lanes(s, fill_send_window, &err);
     if (rc)

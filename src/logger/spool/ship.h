@@ -22,6 +22,10 @@
  * threads or times changes to another if nothing of it is in doubt; else it is stuck, and the sink
  * gives new lines to other lanes.
  *
+ * A caller whose records are durable elsewhere (cli/ship) can lend the shipper lanes without a log,
+ * each with one batch, a partition and an identity. Its own prepare() then replaces ship_prepare.c:
+ * the caller decides about batches that are in doubt or refused, and nothing is stored or reported.
+ *
  * One thread (ship_thread.c) calls step(); no lock but the spools'. The clock, chance, files and
  * connections come with `env` and `dialer`.
  */
@@ -58,6 +62,10 @@ struct rw_lg_ship_options {
     bool creates_no_topic;                        /* lines wait until a missing one is back */
     void (*report)(void *arg, const char *words); /* NULL: to standard error, as the logger's */
     void *report_arg;
+    struct rw_cluster *cluster; /* NULL: the shipper makes its own from the options above */
+    /* For lent lanes. After any failure, it has to succeed before a batch is sent again. */
+    int (*prepare)(void *arg, struct rw_client_err *err);
+    void *prepare_arg;
 };
 
 /* What is under way of a lane. */
@@ -95,11 +103,14 @@ struct rw_lg_ship {
     struct rw_lg_breaker breaker;
     struct rw_lg_spool *spools[RW_LG_SPOOLS];
     unsigned n_spools;
-    unsigned in_flight;    /* batches of all lanes */
-    bool plain;            /* without identities: acks is not all, or the broker has none */
-    bool stale;            /* metadata are asked for before the next send */
-    bool told;             /* that the broker is away */
-    uint64_t refusal_told; /* a hash of the last one */
+    struct rw_lg_lane **lent; /* with their flights, and a spool that is only a lock */
+    unsigned n_lent;
+    struct rw_client_err failure; /* the last one of counts.failures */
+    unsigned in_flight;           /* batches of all lanes */
+    bool plain;                   /* without identities: acks is not all, or the broker has none */
+    bool stale;                   /* metadata are asked for before the next send */
+    bool told;                    /* that the broker is away */
+    uint64_t refusal_told;        /* a hash of the last one */
     int64_t refusal_told_us;
     struct rw_arena arena;
     struct rw_buf batch, scratch;
@@ -120,6 +131,9 @@ bool rw_lg_ship_is_done(const struct rw_lg_spool *spool);
 int64_t rw_lg_ship_step(struct rw_lg_ship *s);
 /* Stores how far everything is. */
 void rw_lg_ship_save(struct rw_lg_ship *s);
+/* Asks the cluster for a new producer id. RW_E_UNSUPPORTED: it has no idempotent producers. */
+RW_MUST int rw_lg_ship_ask_identity(struct rw_lg_ship *s, int64_t *ret_id, int16_t *ret_epoch,
+                                    struct rw_client_err *err);
 
 /* ---- between its files ---- */
 

@@ -157,6 +157,9 @@ void rw_lg_ship_lost(struct rw_lg_ship *s, struct rw_client_conn *c)
             if (lanes[k]->flight && lanes[k]->flight->conn == c)
                 take_back(s, lanes[k]);
     }
+    for (unsigned i = 0; i < s->n_lent; i++)
+        if (s->lent[i]->flight->conn == c)
+            take_back(s, s->lent[i]);
     s->stale = true;
 }
 

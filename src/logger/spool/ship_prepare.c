@@ -102,8 +102,8 @@ static int refresh(struct rw_lg_ship *s, struct rw_client_err *err)
     return rc;
 }
 
-static int ask_identity(struct rw_lg_ship *s, int64_t *ret_id, int16_t *ret_epoch,
-                        struct rw_client_err *err)
+int rw_lg_ship_ask_identity(struct rw_lg_ship *s, int64_t *ret_id, int16_t *ret_epoch,
+                            struct rw_client_err *err)
 {
     struct rw_init_producer_id_request request;
     void *response;
@@ -129,7 +129,7 @@ static int identity(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client
 {
     int64_t id = RW_NO_PRODUCER_ID;
     int16_t epoch = RW_NO_PRODUCER_EPOCH;
-    int rc = ask_identity(s, &id, &epoch, err);
+    int rc = rw_lg_ship_ask_identity(s, &id, &epoch, err);
     if (rc == RW_E_UNSUPPORTED) {
         s->plain = true;
         return RW_OK;

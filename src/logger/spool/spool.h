@@ -63,6 +63,7 @@ struct rw_lg_lane {
     char topic[RW_LG_TOPIC];
     int32_t number;
     struct rw_log *log;
+    struct rw_slice batch; /* all records of a lane that has no log (ship.h) */
     struct rw_lg_slot slot;
     /* Under spool->lock. */
     struct rw_lg_shipped at;
