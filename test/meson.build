@@ -42,7 +42,7 @@ if get_option('b_sanitize') == 'none' and get_option('default_library') != 'stat
   endforeach
   test('python/formatters', python, args: ['-B', files('python/formatters.py')], protocol: 'tap', suite: ['plain', 'long'],
     env: python_env, depends: [librollway_linked, librollway_logger_linked, python_module], timeout: 240)
-  foreach name : ['log_model', 'log_readers']
+  foreach name : ['log_model', 'log_readers', 'log_ship']
     test('python/' + name, python, args: ['-B', files('python' / name + '.py'), rollway_exe], protocol: 'tap',
       suite: ['plain', 'long'], env: python_env, depends: [librollway_linked, python_module], timeout: 600)
   endforeach

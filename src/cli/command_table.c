@@ -95,6 +95,7 @@ const struct rw_command_row rw_commands[] = {
     {&rw_cmd_log_dump,                   RW_ABOUT_STORAGE,    NULL},
     {&rw_cmd_log_export,                 RW_ABOUT_STORAGE,    NULL},
     {&rw_cmd_log_import,                 RW_ABOUT_STORAGE,    NULL},
+    {&rw_cmd_log_ship,                   RW_ABOUT_STORAGE,    NULL},
     {&rw_cmd_log_reindex,                RW_ABOUT_RECOVERY,   NULL},
     {&rw_cmd_log_repair,                 RW_ABOUT_RECOVERY,   NULL},
     {&rw_cmd_log_restore,                RW_ABOUT_RECOVERY,   NULL},

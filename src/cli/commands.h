@@ -81,6 +81,7 @@ extern const struct rw_command rw_cmd_log_compare;            /* log/cmd_compare
 extern const struct rw_command rw_cmd_log_dump;               /* log/cmd_dump.c */
 extern const struct rw_command rw_cmd_log_export;             /* log/cmd_export.c */
 extern const struct rw_command rw_cmd_log_import;             /* log/cmd_import.c */
+extern const struct rw_command rw_cmd_log_ship;               /* ship/cmd_ship.c */
 extern const struct rw_command rw_cmd_log_reindex;            /* log/cmd_repair.c */
 extern const struct rw_command rw_cmd_log_restore;            /* backup/cmd_restore.c */
 extern const struct rw_command rw_cmd_log_repair;             /* log/cmd_repair.c */

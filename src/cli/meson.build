@@ -36,6 +36,8 @@ cli_sources = files(
   'log/uncommitted.c', 'log/cmd_export.c', 'log/home.c', 'log/checkpoints.c', 'log/absent.c', 'log/journal_check.c', 'backup/in_bucket.c', 'backup/cmd_backup.c',
   'backup/plan.c', 'backup/missing.c', 'backup/set_aside.c', 'backup/cmd_restore.c', 'backup/restore_readers.c', 'backup/dir_moment.c',
   'log/replica.c', 'log/difference.c', 'log/cmd_compare.c',
+  'ship/progress.c', 'ship/progress_file.c', 'ship/source.c', 'ship/reader.c', 'ship/round.c', 'ship/destination.c', 'ship/read_back.c',
+  'ship/delivery.c', 'ship/cmd_ship.c',
   'backup/place.c', 'backup/choice.c', 'backup/left_out.c', 'backup/verify.c', 'backup/prune.c', 'backup/cmd_generations.c',
   'backup/users.c', 'backup/cmd_cluster_backup.c', 'backup/restore_metadata.c',
   'backup/threads.c',

@@ -382,6 +382,11 @@ static int read_mark(struct rw_log *log, int64_t *mark)
                            : rw_log_read_old_sync_point(log, mark);
 }
 
+int rw_log_raise_to_synced(struct rw_log *log, int64_t *mark)
+{
+    return read_mark(log, mark);
+}
+
 int64_t rw_log_marked_end(struct rw_log *log)
 {
     int64_t mark = log->follow.last.end;

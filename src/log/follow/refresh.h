@@ -16,6 +16,8 @@ RW_MUST int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args
 /* Keeps the oldest segments open, within this many descriptors, so that they stay readable until
  * the next refresh even if the writer deletes them. */
 void rw_log_pin_segments(struct rw_log *log, int64_t descriptors);
+/* Raises *mark to the end of what the writer has synced of the active segment. */
+RW_MUST int rw_log_raise_to_synced(struct rw_log *log, int64_t *mark);
 
 /* The records below were synced before the log was opened, and no writer has
  * truncated them since. */
