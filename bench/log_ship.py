@@ -27,14 +27,14 @@ def write_inputs(name: str, count: int, size: int, per_batch: int) -> None:
             text.writelines(f"{key}:{value}\n" for key, value in pairs)
 
 
-def time_command(broker: Broker, partitions: int, count: int, name: str, ships: bool) -> list[float]:
+def time_one(broker: Broker, partitions: int, count: int, name: str, ships: bool) -> list[float]:
     """Elapsed and CPU seconds."""
     topic = next(topics)
     broker.create(topic, partitions)
     words = ["log", "ship", here(name), topic] if ships else ["produce", topic, "-K", ":"]
     with open(here(name + ".txt")) as text:
         began, cpu = time.monotonic(), children_cpu_seconds()
-        subprocess.run([options.program, *words, "-q", "-b", broker.address], stdin=text, check=True)
+        subprocess.run([options.program, *words, "-qb", broker.address], stdin=text, check=True)
         taken = [time.monotonic() - began, children_cpu_seconds() - cpu]
     assert sum(broker.offset(topic, i)[1] for i in range(partitions)) == count
     broker.delete(topic)
@@ -47,7 +47,7 @@ def main() -> None:
     for number, (count, size, per_batch, partitions) in enumerate(CASES):
         name = f"log{number}"
         write_inputs(name, count, size, per_batch)
-        rounds = [[time_command(broker, partitions, count, name, ships) for ships in (True, False)]
+        rounds = [[time_one(broker, partitions, count, name, ships) for ships in (True, False)]
                   for _ in range(ROUNDS)]
         ship_ms, produce_ms = (median(r[side][0] for r in rounds) * 1000 for side in (0, 1))
         elapsed, cpu = (median(ship[i] / produce[i] for ship, produce in rounds) for i in (0, 1))

@@ -30,7 +30,7 @@ static int pin_file(struct rollway_log *log)
 
 int rollway_identity_open(struct rollway_log *log)
 {
-    if (log->is_partition)
+    if (log->is_partition || log->fence.identity.file)
         return RW_OK;
     const int rc = inode_of(log, ".", &log->fence.identity.dir_id);
     return rollway_fail_code(log, rc ? rc : pin_file(log), log->dir);

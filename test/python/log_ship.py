@@ -55,7 +55,7 @@ def ends(shipper, status, words=""):
 
 
 def consumed(broker):
-    return [json.loads(line) for line in broker.rollway("consume", "t", "-e", "--json").splitlines()]
+    return list(map(json.loads, broker.rollway("consume", "t", "-e", "--json").splitlines()))
 
 
 class Trap(Relay):
@@ -127,7 +127,8 @@ def delete_records(broker):
 def fields(codec):
     broker, now = Broker(), time.time_ns() // 1000000
     with Log(here("log"), compression="lz4") as log:
-        log.extend([Record("a", "k", [("h", "1"), ("h", None)], now - 5), Record(None, "", (), now)])
+        headers = [("h", "1"), ("h", None)]
+        log.extend([Record("a", "k", headers, now - 5), Record(None, "", (), now)])
         log.append("", timestamp_ms=now - 9)
         result = json.loads(broker.rollway("log", "ship", here("log"), "t", "-z", codec, "--json"))
         same((3, 3, READER), (result["shipped"], result["committed_offset"], result["reader"]))
@@ -535,7 +536,7 @@ def topics():
     same(numbered("v", 3), values(broker.read("t")))
 
 
-@scenario("a record that is too large stops the shipper, unless it is to be skipped", "x" * 5000, "k")
+@scenario("a record that is too large stops the shipper, unless it is skipped", "x" * 5000, "k")
 @scenario("a record without a key for a compacted topic stops the shipper", "x", None)
 def rejected(value, key):
     broker, log = Broker(), Log(here("log"))
