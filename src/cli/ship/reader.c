@@ -105,7 +105,7 @@ static int fail_without_progress(struct rw_shipment *s, const char *why, int64_t
 
 static int check_origin(struct rw_shipment *s, int64_t committed)
 {
-    struct rw_ship_progress now;
+    struct rw_ship_progress now = {0};
     const int rc = new_progress(s, &now);
     if (rc)
         return rc;
