@@ -37,7 +37,7 @@
  *
  * Descriptors: a log keeps about 30 at most, and a compaction briefly needs 35 more. Old segments
  * are opened on demand, so a read may fail with ROLLWAY_E_LIMIT. Under any durability, a segment is
- * synced once about five newer ones have begun. A read-only handle keeps one between calls, and
+ * synced once about five newer ones have begun. A read-only handle keeps two between calls, and
  * none of a segment, so it never keeps a deleted segment on the disk.
  *
  * Read-only beside a writer: the handle knows what was in the files when it looked last, which it
@@ -280,7 +280,8 @@ ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
  * stored in the log's directory, also through a read-only handle. A name has 1 to 48 ASCII
  * letters, digits, '.', '_' and '-'. Committed offsets do not hold back trimming or the limits.
  * When a truncation or a crash removes records, committed offsets above the new end move back to
- * it.
+ * it. If the log was deleted, recreated, restored or replaced by a copy after a handle was opened,
+ * commit and committed fail with FENCED on that handle: open the log again.
  */
 
 /* Durable when it returns. Errors: INVAL, RANGE (negative, or above the end), PERM, FULL, IO,

@@ -35,7 +35,8 @@ class RangeError(Error):
 
 
 class TruncatedError(Error):
-    """The log was truncated before a commit(), or below an iterator. Read again from committed()."""
+    """The log was truncated before a commit(), or below an iterator. Read again from committed().
+    If that raises it too, the log was recreated or restored: open it again."""
 
 
 class NotFoundError(Error):

@@ -179,7 +179,7 @@ void rollway_handle_free(struct rollway_log *log)
     struct rw_sync *sync = log->env->sync;
     rw_builder_deinit(&log->builder);
     rw_free(log->headers);
-    rw_free(log->fence.fetches);
+    rollway_fence_close(log);
     rollway_record_index_free(log);
     rw_file_close(log->history.anchor);
     if (log->grown)
@@ -296,8 +296,8 @@ int rollway_handle_load(struct rollway_log *log)
 {
     struct rw_log_open_args args = {.read_only = log->options.read_only != 0,
                                     .no_cut = log->options.no_cut != 0};
-    int rc = args.read_only ? rollway_fence_generation(log, &log->fence.at_open)
-                            : rollway_lock(log, log->options.lock_timeout_ms);
+    int rc =
+        args.read_only ? rollway_fence_open(log) : rollway_lock(log, log->options.lock_timeout_ms);
     if (!rc)
         rc = rollway_start_reading(log);
     if (!rc)

@@ -23,8 +23,7 @@ static void *flusher_thread(void *arg)
         rollway_unlock_append(log);
         if (!rc)
             (void)rollway_fail_code(
-                log, log->share ? rollway_flush_own(log) : rollway_flush_and_save(log),
-                "flushing");
+                log, log->share ? rollway_flush_own(log) : rollway_flush_and_save(log), "flushing");
         rollway_lock_append(log);
     }
     rollway_unlock_append(log);

@@ -394,6 +394,12 @@ static int64_t find_deferred_mark(struct rw_log *log)
     return rw_min(mark, log->follow.last.end);
 }
 
+int rw_log_raise_to_synced(struct rw_log *log, int64_t *mark)
+{
+    const int rc = read_mark(log, mark);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc; /* it was deleted; the next refresh finds another */
+}
+
 int64_t rw_log_marked_end(struct rw_log *log)
 {
     int64_t mark = log->follow.last.end;

@@ -21,6 +21,8 @@ void rw_log_pin_segments(struct rw_log *log, int64_t descriptors);
 void rw_log_close_files(struct rw_log *log);
 /* A file was deleted or replaced while it was closed, so a refresh is due. */
 bool rw_log_is_stale(const struct rw_log *log);
+/* Raises *mark to the end of what the writer has synced of the active segment. */
+RW_MUST int rw_log_raise_to_synced(struct rw_log *log, int64_t *mark);
 
 /* The records below were synced before the log was opened, and no writer has
  * truncated them since. */
