@@ -4,6 +4,7 @@
  * before the clock starts, and the records are counted in the store afterwards.
  */
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
