@@ -149,7 +149,7 @@ struct rollway_log_options {
     int64_t buffer_bytes;
     int no_cut; /* 1: ROLLWAY_E_CORRUPT instead of cutting off what is damaged or unfinished */
     /* How long open waits for the writer's lock before it returns ROLLWAY_E_LOCKED; default 0: it
-     * does not wait. -1: no limit. */
+     * does not wait, or for a shared log write_timeout_ms. -1: no limit. */
     int64_t lock_timeout_ms;
     /* A writer applies retention after open, at this interval, when the log outgrows
      * retention_bytes, and in close, which returns the error if retention fails. Default 10000, or

@@ -82,6 +82,10 @@ static bool set_options(const struct option *table, PyObject *given, void *optio
     for (Py_ssize_t position = 0; PyDict_Next(given, &position, &name, &value);) {
         int64_t number;
         const struct option *option = find_option(table, name);
+        if (option && !PyIndex_Check(value)) {
+            PyErr_Format(PyExc_TypeError, "option %U must be an integer, not %R", name, value);
+            return false;
+        }
         if (!option || !rw_py_to_int64(value, &number))
             return false;
         void *field = (char *)options + option->at;

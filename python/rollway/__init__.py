@@ -110,8 +110,8 @@ class Log:
         timeout_ms = operator.index(options.get("lock_timeout_ms", 0))
         deadline = math.inf if timeout_ms == -1 else time.monotonic() + timeout_ms / 1000
         while True:
-            if timeout_ms >= -1:  # the library rejects the others
-                options["lock_timeout_ms"] = _next_wait_ms(deadline)
+            if timeout_ms == -1 or timeout_ms > 0:  # the library rejects the others, or chooses
+                options["lock_timeout_ms"] = max(1, _next_wait_ms(deadline))
             try:
                 return self._native.open(path, options, make_error, Record, abc.Mapping)
             except LockedError:

@@ -188,7 +188,7 @@ static int find_host(struct rollway_log *log)
 {
     const struct rollway_log_options *o = &log->options;
     const int64_t until_us =
-        rw_max(deadline_after(log, o->lock_timeout_ms), deadline_after(log, o->write_timeout_ms));
+        deadline_after(log, o->lock_timeout_ms ? o->lock_timeout_ms : o->write_timeout_ms);
     struct rw_os_local *socket;
     int rc;
     while ((rc = try_connect(log, !o->must_exist, &socket)) == RW_E_AGAIN ||

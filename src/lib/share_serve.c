@@ -93,9 +93,11 @@ static int serve_append(struct call *c)
         (c->service->unsynced_bytes += c->request.batch_bytes) < UNSYNCED_BYTES_MAX)
         return RW_OK;
     c->service->unsynced_bytes = 0;
-    return rollway_fail_code(c->writer,
-                             rollway_cohort_sync(&c->service->cohort, c->writer, c->result.value),
-                             "making a record durable");
+    rc = rollway_cohort_sync(&c->service->cohort, c->writer, c->result.value);
+    if (rc && !rollway_is_locked_directory(c->writer))
+        return rollway_fail(c->writer, rc, "%s was moved or replaced: close it in all processes",
+                            c->writer->dir);
+    return rollway_fail_code(c->writer, rc, "making a record durable");
 }
 
 static int serve_retain(struct call *c)

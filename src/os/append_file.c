@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <linux/magic.h>
 #include <string.h>
 #include <sys/file.h>
@@ -17,6 +18,7 @@
 #include "base/backoff.h"
 #include "base/mem.h"
 #include "os/os.h"
+#include "os/ticks.h"
 
 enum { LOCK_STEP_MIN_US = 50, LOCK_STEP_MAX_US = 5000, OPEN_ATTEMPTS = 8 };
 #define FLAGS (O_APPEND | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
@@ -180,15 +182,31 @@ void rw_os_append_access(const struct rw_os_append *f, struct rw_os_access *ret_
         *ret_access = (struct rw_os_access){st.st_mode & 0777, st.st_uid, st.st_gid};
 }
 
+/* A pipe holds less than one chunk, so it is full many times even if its reader keeps up. */
+static bool wait_for_room(int fd, int64_t *until_ns)
+{
+    enum { PATIENCE_NS = 100 * 1000 * 1000 };
+    const int64_t now_ns = rw_os_mono_ns();
+    if (!*until_ns)
+        *until_ns = now_ns + PATIENCE_NS;
+    return now_ns < *until_ns && poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1,
+                                      (int)((*until_ns - now_ns) / 1000000)) > 0;
+}
+
 int rw_os_append_write(struct rw_os_append *f, const char *p, size_t n, size_t *ret_n)
 {
+    int64_t until_ns = 0;
     *ret_n = 0;
     while (*ret_n < n) {
         ssize_t done = write(f->fd, p + *ret_n, n - *ret_n);
         if (done < 0 && errno == EINTR)
             continue;
+        if (done < 0 && errno != EAGAIN)
+            return rw_os_fail(errno, "write", NULL);
+        if (done < 0 && wait_for_room(f->fd, &until_ns))
+            continue;
         if (done < 0)
-            return errno == EAGAIN ? RW_E_AGAIN : rw_os_fail(errno, "write", NULL);
+            return RW_E_AGAIN;
         if (done == 0)
             return RW_E_IO;
         *ret_n += (size_t)done;

@@ -41,7 +41,7 @@ RW_MUST int rw_os_append_open_in(const struct rw_os_folder *folder, const char *
 void rw_os_append_close(struct rw_os_append *f);
 /* As it is by now; untouched when that can not be told. */
 void rw_os_append_access(const struct rw_os_append *f, struct rw_os_access *ret_access);
-/* *ret_n: how much went out, on errors too. RW_E_AGAIN: a pipe that is full. */
+/* *ret_n: how much went out, on errors too. RW_E_AGAIN: a pipe has not taken it all in 100 ms. */
 RW_MUST int rw_os_append_write(struct rw_os_append *f, const char *p, size_t n, size_t *ret_n);
 /* Where the last write ended. */
 RW_MUST int rw_os_append_position(const struct rw_os_append *f, uint64_t *ret_position);

@@ -13,7 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
-from kit import PATIENCE, TOP, Broker, free_port, main, options, same, scenario, spawn, until, values
+from kit import PATIENCE, TOP, Broker, free_port, main, options, same, scenario, spawn, text_of
+from kit import until, values
 from rollway import Log
 
 
@@ -39,11 +40,12 @@ def outbox(*more: str) -> None:
     broker, port = Broker(), free_port()
     Path(home := f"app{len(more)}").mkdir()
     Path(home, "app.py").write_text(app, encoding="utf-8")
+    shipping = ["env", "-C", home, options.program, "-b", broker.bootstrap, *ship]
+    shipper, chance, numbers = spawn(shipping, f"{home}.ship"), random.Random(1), itertools.count()
+    until(lambda: "waiting" in text_of(f"{home}.ship"), "the shipper does not wait for the log")
     gunicorn = spawn([sys.executable, "-B", "-m", "gunicorn", "--chdir", home, *more,
                       f"--bind=127.0.0.1:{port}", *serve], f"{home}.out")
     until(lambda: post(port, "first") is not None, "gunicorn does not answer")
-    shipping = ["env", "-C", home, options.program, "-b", broker.bootstrap, *ship]
-    shipper, chance, numbers = spawn(shipping, "ship.out"), random.Random(1), itertools.count()
     answered = {}
     with ThreadPoolExecutor(6) as clients:
         for victim in ["worker", "shipper", "worker", "broker", "worker"] * 2:
@@ -56,7 +58,7 @@ def outbox(*more: str) -> None:
             elif victim == "shipper":
                 shipper.kill()
                 shipper.wait()
-                shipper = spawn(shipping, "ship.out")
+                shipper = spawn(shipping, f"{home}.ship")
             else:
                 broker.kill()
                 broker.start()

@@ -2,6 +2,7 @@
 #include "cli/commands.h"
 
 #include <inttypes.h>
+#include <time.h>
 #include <string.h>
 #include "base/crc32c.h"
 #include "base/json.h"
@@ -222,6 +223,19 @@ static int report_failure(struct rw_shipment *s, int code)
                        s->err.hint[0] ? s->err.hint : NULL, "%s", s->err.text);
 }
 
+/* A service manager may start this command before the program that creates the log. */
+static void wait_for_log(struct rw_shipment *s, const struct rollway_log_options *options)
+{
+    for (bool has_told = false;
+         rollway_log_open(s->dir, options, &s->source.log) == RW_E_NOT_FOUND &&
+         !rw_cli_interrupted();
+         has_told = true) {
+        if (!has_told)
+            rw_cli_note(s->cli, "%s holds no log yet; waiting for it", s->dir);
+        nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
+    }
+}
+
 static int run_ship(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     const struct rollway_log_options options = {.size = sizeof(options), .read_only = 1};
@@ -233,7 +247,9 @@ static int run_ship(struct rw_cli *cli, struct rw_cli_client *client, struct rw_
     (void)arena;
     name_reader(s.topic, name);
     int exit_code = read_options(&s);
-    if (!exit_code)
+    if (!exit_code && s.follows)
+        wait_for_log(&s, &options);
+    if (!exit_code && !s.source.log && !rw_cli_interrupted())
         s.source.log = rw_log_cli_open(cli, s.dir, &options, &exit_code);
     if (!s.source.log)
         return exit_code;

@@ -75,6 +75,35 @@ static void calls_wait_for_a_slow_destination(void **state)
     assert_int_equal(count("app.log", "msg=flood"), MANY);
 }
 
+static void *count_lines_in_pipe(void *arg)
+{
+    char text[4096];
+    for (ssize_t n; (n = read(*(const int *)arg, text, sizeof(text))) > 0;)
+        while (n-- > 0)
+            if (text[n] == '\n')
+                calls++;
+    return NULL;
+}
+
+static void a_pipe_gets_every_line(void **state)
+{
+    (void)state;
+    char settings[100];
+    int ends[2];
+    pthread_t reader;
+    assert_int_equal(pipe(ends), 0);
+    assert_true(snprintf(settings, sizeof(settings),
+                         "appender.p.type = file\nappender.p.path = /dev/fd/%d\n", ends[1]) > 0);
+    start(settings);
+    assert_int_equal(pthread_create(&reader, NULL, count_lines_in_pipe, ends), 0);
+    flood(NULL);
+    assert_int_equal(rollway_logger_close(WAIT_MS), 0);
+    assert_int_equal(close(ends[1]), 0);
+    assert_int_equal(pthread_join(reader, NULL), 0);
+    assert_int_equal(close(ends[0]), 0);
+    assert_int_equal(calls, MANY);
+}
+
 static void threads_that_share_a_ring_wait_for_each_other(void **state)
 {
     (void)state;
@@ -210,6 +239,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(calls_wait_for_a_slow_destination),
+        TEST(a_pipe_gets_every_line),
         TEST(threads_that_share_a_ring_wait_for_each_other),
         TEST(a_hung_destination_loses_only_its_own_lines),
         TEST(calls_give_up_when_the_collector_is_stuck),
