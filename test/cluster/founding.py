@@ -233,7 +233,7 @@ def _():
     same(wanted, c.read("t"))
     assert producer_id() > used + 1000
     key = "rollway.restore.time.ms"
-    assert int(c[1].describe(OF_TOPIC, "t", [key])[1][key]["value"]) > 0, "retention is not restarted"
+    assert int(c[1].describe(OF_TOPIC, "t", [key])[1][key]["value"]) > 0, "retention goes on"
 
 
 @scenario("a log that has another batch at the same offset and epoch is found")

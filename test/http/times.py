@@ -206,7 +206,7 @@ OPTIONS_OF_SPANS = {
     "cluster promote --idle": "cluster promote --yes --idle {}",
 }
 OFFSETS_WITHOUT_TIMES = {"pipe --offset", "dlq replay --from", "dlq replay --until",
-                         "log export --offset", "log truncate --to"}
+                         "log export --offset", "log ship --reset-to", "log truncate --to"}
 
 
 def options_in_help():

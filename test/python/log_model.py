@@ -1,5 +1,6 @@
 """rollway.Log against a model: a writer in another process, readers of any age, trim, truncation,
-retention, compaction, kills and bit flips; also several writers of a shared log. SEEDS=FIRST:COUNT selects other seeds.
+retention, compaction, kills and bit flips; also several writers of a shared log.
+SEEDS=FIRST:COUNT selects other seeds.
 
 A reader must return every synced record unchanged, or report the batch with the flipped bit and
 continue after it. No offset is assigned twice. A seed fixes every step. Only with SEEDS does a kill

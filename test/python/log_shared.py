@@ -1,4 +1,4 @@
-"""Several processes that write one log with shared=True, while they are killed, paused and forked."""
+"""Processes that write one log with shared=True, while they are killed, paused and forked."""
 
 from __future__ import annotations
 
