@@ -127,7 +127,7 @@ static int exchange(struct rollway_log *log, struct exchange *x)
         int rc = is_new ? try_connect(log, false, &socket) : RW_OK;
         if (rc && rc != RW_E_LOCKED && rc != RW_E_AGAIN)
             return rc;
-        if (!rc && !(rc = exchange_on(c, socket, x)))
+        if (!rc && exchange_on(c, socket, x) == RW_OK)
             return RW_OK;
         if (has_passed(log, x->until_us))
             return rollway_fail(log, RW_E_TIMEOUT,

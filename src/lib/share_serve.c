@@ -90,7 +90,7 @@ static int serve_append(struct call *c)
     if (rc)
         return rc;
     if (!c->request.syncs &&
-        (c->service->unsynced_bytes += c->request.batch_bytes) < UNSYNCED_BYTES_MAX)
+        atomic_fetch_add(&c->service->unsynced_bytes, c->request.batch_bytes) < UNSYNCED_BYTES_MAX)
         return RW_OK;
     c->service->unsynced_bytes = 0;
     rc = rollway_cohort_sync(&c->service->cohort, c->writer, c->result.value);

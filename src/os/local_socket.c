@@ -126,9 +126,9 @@ static int use_address(int fd, const char *dir, const char *name,
 
 int rw_os_local_listen(const char *dir, const char *name, struct rw_os_local **ret_listener)
 {
-    struct rw_os_local *s;
+    struct rw_os_local *s = NULL;
     const int rc = open_socket(NULL, &s);
-    if (rc)
+    if (!s)
         return rc;
     const int error = use_address(s->fd, dir, name, bind_private);
     if (error) {
@@ -141,9 +141,9 @@ int rw_os_local_listen(const char *dir, const char *name, struct rw_os_local **r
 
 int rw_os_local_connect(const char *dir, const char *name, struct rw_os_local **ret_socket)
 {
-    struct rw_os_local *s;
+    struct rw_os_local *s = NULL;
     const int rc = open_socket(NULL, &s);
-    if (rc)
+    if (!s)
         return rc;
     const int error = use_address(s->fd, dir, name, connect_now);
     if (!error) {

@@ -155,10 +155,9 @@ static void *promise_and_die(void *arg)
 static void the_next_host_judges_a_promise(void **state)
 {
     static const struct {
-        int later_writers;
+        int64_t later_writers;
         struct rollway_promise promise;
-        int code;
-        int64_t offset, end;
+        int64_t code, offset, end;
     } cases[] = {
         {0, {0, 0}, ROLLWAY_OK, 1, 2},          /* none was made */
         {0, {1, 0}, ROLLWAY_OK, 0, 1},          /* it was kept */
