@@ -92,6 +92,8 @@ static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p,
                                    starts[i], high_watermarks[i]);
         if (stored >= 0 && stored < starts[i])
             rw_cli_omit_deleted(c->cli, t->name, p[i], stored, starts[i]);
+        else if (stored < 0 && c->range.from.kind == RW_POINT_EXACT && fresh < starts[i])
+            rw_cli_omit_deleted(c->cli, t->name, p[i], fresh, starts[i]);
         else if (stored >= 0 && stored != from[i])
             rw_cli_note(c->cli, "%s, partition %d has no offset %lld: continuing at %lld", t->name,
                         p[i], (long long)stored, (long long)from[i]);
@@ -122,11 +124,6 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
         int at = rw_consumer_count(c->consumer);
         c->ends = rw_realloc_array(c->ends, (size_t)at + 1, sizeof(*c->ends));
         c->has_records |= ends[i] > starts[i];
-        /* Offset 0 is how people write "from the oldest". */
-        const struct rw_offset_point asked = c->range.from;
-        if (!c->member && asked.kind == RW_POINT_EXACT && asked.value > 0 &&
-            asked.value < starts[i])
-            rw_cli_omit_deleted(c->cli, t->name, p[i], asked.value, starts[i]);
         c->is_held_back |= c->committed && to[i] >= ends[i] && high_watermarks[i] > ends[i] &&
                            high_watermarks[i] > from[i];
         /* A range goes no further than what is there: not every partition will ever have its last

@@ -100,12 +100,11 @@ holds() { [ "$(sort -n "${@:2}")" = "$(seq "$1")" ]; }
     "$R" consume "$T" -g "$T" -e
 }
 
-@test "an offset below the log start makes the result partial, unless it is 0" {
+@test "a new group that is to begin at a deleted offset has a partial result" {
     "$R" topic trim "$T" -o 4 --yes
-    run "$R" consume "$T" -p 0 -o 2 -e
+    run "$R" consume "$T" -g "$T" -o 2 -e
     [ "$status" = 7 ]
     grep "offsets 2 to 3 were deleted before they were read" <<<"$output"
-    "$R" consume "$T" -p 0 -o 0 -e
 }
 
 @test "a reader that deletion overtakes goes on at the new start" {

@@ -128,9 +128,9 @@ group delete g --yes
 """
 # These read nothing from a broker. The modes of files guard what they read: see copies.py.
 LOCAL = """dev, server, secure, cluster start, cluster quorum recover, alert check, cold check,
-log backup, log export, log import, log reindex, log repair, log truncate, log verify, logger,
-logger check, logger rescue, metrics dashboard, metrics alerts, metrics scrape, completion, help,
-version, __complete, __config, __man"""
+log backup, log export, log import, log reindex, log repair, log ship, log truncate, log verify,
+logger, logger check, logger rescue, metrics dashboard, metrics alerts, metrics scrape, completion,
+help, version, __complete, __config, __man"""
 
 # The paths of each file with routes: (pattern, whether it shows the word, body, parameters).
 ROUTES = {
