@@ -175,8 +175,8 @@ def _():
 @scenario("a child of fork can neither use nor close the log, but can open its own")
 def _():
     refused = ("the log belongs to the process that opened it; with shared=True its children can "
-               "use it too\n")
-    same(refused * 2 + "0\n0 [b'a', b'b']\n", output_of("""
+               "use it too\nthe iterator belongs to the process that started it\n")
+    same(refused + "0\n0 [b'a', b'b']\n", output_of("""
         import os, sys, rollway
         log = rollway.Log("parent", durability="os", buffer_bytes=4096)
         log.append("a")
