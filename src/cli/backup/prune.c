@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/typed_time.h"
+#include "cli/times.h"
 #include "cli/backup/pins.h"
 #include "cli/backup/verify.h"
 
@@ -28,6 +29,8 @@ int rw_keep_rule_read(struct rw_cli *cli, struct rw_keep_rule *ret_rule)
     *ret_rule = (struct rw_keep_rule){v[0], within_ms, v[1], v[2], v[3]};
     /* An error would stop a scheduled backup. */
     if (reading != RW_TYPED_CLEAR) {
+        if (strchr(span, 'M'))
+            rw_cli_warn_of_months("keep-within", span);
         fprintf(stderr,
                 "warning: --keep-within %s is ambiguous, so every generation is kept; write days "
                 "as 30d, and minutes as 30min\n",
