@@ -375,7 +375,9 @@ static void replace_lost_state(struct rw_quorum *q)
     if (q->state.writer != RW_STATE_NONE || q->raft.log.voters.n < 2 || rw_raft_end(&q->raft) == 0)
         return;
     rw_quorum_note_state(q);
-    const int rc = rw_quorum_state_write(q->broker->env, q->store.dir, &q->state);
+    struct rw_quorum_state state = q->state;
+    state.synced = rw_raft_outline_mark_at(&q->raft.log, q->raft.durable);
+    const int rc = rw_quorum_state_write(q->broker->env, q->store.dir, &state);
     rw_diag(q->broker->env->diag, RW_WARN, "quorum", "quorum-state was missing; writing a new one",
             rw_kv_code("result", rc));
 }
