@@ -163,9 +163,11 @@ static int files_in(const char *dir)
 static void trim_truncate_and_retain_free_the_space(void **state)
 {
     const struct fixture *f = *state;
-    struct rollway_log *log = open_with(
-        f, (struct rollway_log_options){
-               .durability = ROLLWAY_DURABLE_OS, .segment_bytes = 2000, .retention_ms = 60000});
+    struct rollway_log *log =
+        open_with(f, (struct rollway_log_options){.durability = ROLLWAY_DURABLE_OS,
+                                                  .segment_bytes = 2000,
+                                                  .retention_ms = 60000,
+                                                  .retention_check_ms = -1});
     struct rollway_record old = {.timestamp_ms = 1000, .value = "long ago", .value_size = 8};
     for (int i = 0; i < 200; i++)
         assert_int_equal(rollway_log_append(log, &old, 1, NULL), ROLLWAY_OK);

@@ -61,7 +61,8 @@ static void write_and_take_back(const char *dir)
                                     .durability = ROLLWAY_DURABLE_OS,
                                     .segment_bytes = 1024,
                                     .index_interval_bytes = 100,
-                                    .retention_bytes = 600};
+                                    .retention_bytes = 600,
+                                    .retention_check_ms = -1};
     double until = now() + SECONDS;
     int rc = rollway_log_open(dir, &o, &log), rounds = 0;
     while (!rc && (now() < until || rounds < 10))

@@ -250,7 +250,8 @@ static void shrinks_at_both_ends(void **state)
     assert_int_equal(at, 125);
     assert_int_equal(rollway_log_find_time(log, 2000, &at), ROLLWAY_E_NOT_FOUND);
     assert_int_equal(rollway_log_close(log), ROLLWAY_OK);
-    log = open_with(*state, (struct rollway_log_options){.retention_bytes = 1});
+    log = open_with(*state,
+                    (struct rollway_log_options){.retention_bytes = 1, .retention_check_ms = -1});
     assert_int_equal(rollway_log_start_offset(log), 123);
     assert_int_equal(count_from(log, 123), 320);
     int deleted;

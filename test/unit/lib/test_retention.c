@@ -93,7 +93,7 @@ static void age_segment(const struct fixture *f, int base, int hours)
 static void a_future_timestamp_counts_from_the_last_write(void **state)
 {
     struct rollway_log *log =
-        open_with(*state, (struct rollway_log_options){.retention_ms = 4 * HOUR_MS,
+        open_with(*state, (struct rollway_log_options){.retention_ms = 4L * HOUR_MS,
                                                        .retention_check_ms = -1});
     put_at(log, 1000); /* it begins the first segment, which the next record ends */
     put_at(log, -10);

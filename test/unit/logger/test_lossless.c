@@ -182,6 +182,9 @@ static void a_full_disk_is_reported(void **state)
 static void a_child_hears_what_its_writer_has_lost(void **state)
 {
     (void)state;
+#ifdef __SANITIZE_THREAD__
+    skip(); /* it does not know threads that are started in a child of a process with threads */
+#endif
     int status;
     start(FULL_DISK);
     const pid_t child = fork();
