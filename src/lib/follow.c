@@ -54,7 +54,8 @@ static bool has_same_files(struct rollway_log *log)
     const int rc = log->env->vfs->ops->stat(log->env->vfs, log->dir, &st);
     const int64_t now = rw_mono_us(log->env->clock);
     if (rc || st.id != listed->id || st.mtime_ms != listed->mtime_ms)
-        *listed = (struct rollway_listed){st.id, st.mtime_ms, now, false, listed->must_reopen};
+        *listed = (struct rollway_listed){st.id, st.mtime_ms,         now,
+                                          false, listed->must_reopen, listed->is_replaced};
     if (listed->is_valid)
         return true;
     listed->is_valid = now - listed->seen_us > (st.mtime_ms % 1000 ? FINE_TICK_US : COARSE_TICK_US);
@@ -68,7 +69,8 @@ static int follow_history(struct rollway_log *log)
     const int change = rollway_history_update(log);
     if (change <= ROLLWAY_UNCHANGED)
         return change;
-    log->listed = (struct rollway_listed){.must_reopen = true};
+    log->listed = (struct rollway_listed){
+        .must_reopen = true, .is_replaced = log->listed.is_replaced || change == ROLLWAY_REPLACED};
     return change == ROLLWAY_REPLACED ? rollway_load_state(log, &unused) : RW_OK;
 }
 
@@ -85,13 +87,15 @@ static int follow_writer(struct rollway_log *log)
                            &(struct rw_refresh_args){.start = log->saved_start,
                                                      .synced = log->saved_point,
                                                      .has_same_files = is_same,
-                                                     .must_reopen = log->listed.must_reopen});
+                                                     .must_reopen = log->listed.must_reopen,
+                                                     .keeps_start = !log->is_partition &&
+                                                                    !log->listed.is_replaced});
     if (log->listed.must_reopen || rw_log_rewinds(log->log) != rewinds)
         atomic_fetch_add(&log->cuts, 2);
     if (rc)
         log->listed.is_valid = false;
     else
-        log->listed.must_reopen = false;
+        log->listed.must_reopen = log->listed.is_replaced = false;
     return rc;
 }
 

@@ -46,6 +46,7 @@ struct rollway_listed {
     int64_t mtime_ms, seen_us;
     bool is_valid;
     bool must_reopen; /* the history has changed since the segments were opened */
+    bool is_replaced; /* and it is that of another log */
 };
 
 /* The generations that a handle's readers know (fence.c). With `append`. */

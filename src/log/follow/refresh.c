@@ -305,10 +305,12 @@ static int follow_contiguous(struct rw_log *log, int64_t synced)
 
 /* ---- logs that may be compacted: any segment can be replaced, or merged with the next ---- */
 
-static int reopen_segments(struct rw_log *log, int64_t synced)
+static int reopen_segments(struct rw_log *log, const struct rw_refresh_args *how)
 {
-    const struct rw_log_open_args args = {
-        .read_only = true, .clean = true, .synced = synced, .idle_files_max = log->files.idle_max};
+    const struct rw_log_open_args args = {.read_only = true,
+                                          .clean = true,
+                                          .synced = how->synced,
+                                          .idle_files_max = log->files.idle_max};
     struct rw_log *fresh;
     int rc = rw_log_open(log->env, log->dir, &log->config, &args, &fresh);
     if (rc)
@@ -317,32 +319,34 @@ static int reopen_segments(struct rw_log *log, int64_t synced)
     rw_log_exchange_files(log, fresh);
     rw_log_exchange_segments(log, fresh);
     log->follow.last = fresh->follow.last;
-    set_bounds(log, rw_log_start(log) <= log->follow.last.end ? rw_log_start(log) : 0);
+    const bool keeps_start = how->keeps_start || rw_log_start(log) <= log->follow.last.end;
+    set_bounds(log, keeps_start ? rw_log_start(log) : 0);
     atomic_fetch_add(&log->follow.rewinds, 1);
     rw_log_unlock(log);
     return rw_log_close(fresh, false);
 }
 
-static int follow_compacted(struct rw_log *log, int64_t synced)
+static int follow_compacted(struct rw_log *log, const struct rw_refresh_args *how)
 {
     struct newer n = {rw_log_active(log)->base, INT64_MAX, INT64_MAX};
     int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, &n);
     if (rc)
         return rc;
     rc = n.best == INT64_MAX ? rw_swap_check_current(log) : RW_E_NOT_FOUND;
-    return rc == RW_E_NOT_FOUND ? reopen_segments(log, synced)
+    return rc == RW_E_NOT_FOUND ? reopen_segments(log, how)
            : rc                 ? rc
-                                : follow_active(log, synced);
+                                : follow_active(log, how->synced);
 }
 
-static int follow_directory(struct rw_log *log, int64_t synced)
+static int follow_directory(struct rw_log *log, const struct rw_refresh_args *how)
 {
-    int rc = log->state.contiguous ? follow_contiguous(log, synced) : follow_compacted(log, synced);
+    int rc =
+        log->state.contiguous ? follow_contiguous(log, how->synced) : follow_compacted(log, how);
     if (!rc && log->state.contiguous && !rw_log_is_marked_contiguous(log)) {
         rw_log_expect_gaps(log);
-        rc = reopen_segments(log, synced);
+        rc = reopen_segments(log, how);
     } else if ((!rc || rc == RW_E_NOT_FOUND) && rw_file_cache_is_stale(log->files.cache)) {
-        rc = reopen_segments(log, synced);
+        rc = reopen_segments(log, how);
     }
     return rc;
 }
@@ -357,7 +361,8 @@ static void publish_bounds(struct rw_log *log, int64_t start, int64_t corrupt_en
 
 int rw_log_refresh(struct rw_log *log, int64_t start)
 {
-    const int rc = log->read_only ? follow_directory(log, 0) : RW_E_INVAL;
+    const int rc =
+        log->read_only ? follow_directory(log, &(struct rw_refresh_args){0}) : RW_E_INVAL;
     if (!rc)
         publish_bounds(log, start, 0);
     return rc;
@@ -438,7 +443,7 @@ static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t 
         return rc;
     rc = follow_active(log, synced);
     if (!rc && log->follow.last.end < synced) /* they may lie in a new segment */
-        rc = follow_directory(log, synced);
+        rc = follow_directory(log, &(struct rw_refresh_args){.synced = synced});
     if (rc || log->follow.last.end >= synced)
         return rc;
     rc = has_unread_bytes(log);
@@ -455,10 +460,10 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
     int64_t corrupt_end = 0;
     if (!log->read_only)
         return RW_E_INVAL;
-    int rc = args->must_reopen ? reopen_segments(log, args->synced) : RW_OK;
+    int rc = args->must_reopen ? reopen_segments(log, args) : RW_OK;
     if (!rc)
         rc = args->has_same_files && !rw_log_is_stale(log) ? follow_active(log, args->synced)
-                                                           : follow_directory(log, args->synced);
+                                                           : follow_directory(log, args);
     const bool is_short =
         (log->kind == RW_LOG_STANDALONE && log->follow.last.end < args->synced) ||
         log->follow.last.end < rw_entry_end_offset(&rw_log_active(log)->batches.last);

@@ -9,6 +9,9 @@ struct rw_refresh_args {
     int64_t synced;      /* the recovery point in the writer's checkpoint */
     bool has_same_files; /* no name in the directory has changed since the last refresh began */
     bool must_reopen;    /* the caller knows of a truncation or a replacement */
+    /* It is the same log, whose start never moves back. Its files may end before the start while a
+     * truncation rewrites the batch that contains it. */
+    bool keeps_start;
 };
 
 /* rw_log_refresh() for a caller that serves records. If the last synced batches are corrupt, the
