@@ -206,6 +206,10 @@ static void log_suppressed(const struct rw_lg_engine *e)
 /* What was dropped and what the clock did is told in the log itself. */
 static void log_own_events(struct rw_lg_engine *e)
 {
+    /* The collector also runs before calls are accepted, and after. Its lines would count as lost.
+     */
+    if (!atomic_load(&rw_lg_now.generation))
+        return;
     if (e->collector.calibration.stepped_ns)
         rollway_to(e->own, ROLLWAY_WARN, "the clock was set back", "by_ms",
                    e->collector.calibration.stepped_ns / 1000000);
