@@ -47,16 +47,34 @@ size_t rw_zeros_ahead_bytes(const struct rw_log *log, const struct rw_segment *s
     return (size_t)ahead;
 }
 
+/* There may be room for the append alone. If so, it may be in the file already, where another
+ * process can read it, and so it is written again instead of being cut off first. */
+static int write_without_zeros(struct rw_segment *s, const struct rw_iov *iov, size_t n_iov,
+                               uint64_t n)
+{
+    int rc = s->file->ops->write_at(s->file, s->size, iov, n_iov);
+    if (!rc)
+        rc = s->file->ops->truncate(s->file, s->size + n);
+    if (rc)
+        return rc;
+    s->cut = true;
+    s->reserved = s->file_end = s->size + n;
+    return RW_OK;
+}
+
 int rw_zeros_ahead_write(struct rw_segment *s, struct rw_iov *iov, size_t n_iov, uint64_t n,
                          size_t zeros)
 {
+    size_t pieces = n_iov;
     RW_ASSERT(zeros <= sizeof(zeros_page) * RW_ZEROS_AHEAD_PIECES);
-    for (size_t left = zeros; left; n_iov++) {
+    for (size_t left = zeros; left; pieces++) {
         size_t piece = left < sizeof(zeros_page) ? left : sizeof(zeros_page);
-        iov[n_iov] = (struct rw_iov){zeros_page, piece};
+        iov[pieces] = (struct rw_iov){zeros_page, piece};
         left -= piece;
     }
-    int rc = s->file->ops->write_at(s->file, s->size, iov, n_iov);
+    int rc = s->file->ops->write_at(s->file, s->size, iov, pieces);
+    if (rc == RW_E_FULL && zeros)
+        return write_without_zeros(s, iov, n_iov, n);
     if (!rc && s->size + n + zeros > s->file_end)
         s->file_end = s->size + n + zeros;
     return rc;

@@ -167,22 +167,15 @@ static int write_breaks(const struct rw_gather *g, struct rw_segment *s)
     return rc;
 }
 
-static int write_once(struct rw_gather *g, struct rw_segment *s, size_t zeros)
-{
-    const int rc = write_breaks(g, s);
-    return rc ? rc : rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, zeros);
-}
-
 static int write_all(struct rw_gather *g, struct rw_segment *s, size_t zeros)
 {
     struct rw_log *log = g->log;
     if (rw_fault_fires(log->env->fault, "log.append.before_write"))
         return rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->state.end));
     rw_gather_reserve(log, s, g->bytes);
-    int rc = write_once(g, s, zeros);
-    /* There may be room for what counts. */
-    if (rc == RW_E_FULL && zeros && rw_gather_cut_off(log, s) == RW_OK)
-        rc = write_once(g, s, 0);
+    int rc = write_breaks(g, s);
+    if (!rc)
+        rc = rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, zeros);
     if (rc == RW_E_NOMEM || rc == RW_E_LIMIT) /* nothing was written */
         return rc;
     return rc ? rw_gather_write_failed(log, s, rc) : RW_OK;

@@ -179,6 +179,15 @@ static void readers_beside_the_writer(void **state)
 }
 
 /* Room for the batch but not for zeros: the batch is what counts. */
+/* Another process may have read the batch, so it must not vanish before it is written again. */
+static void forbid_early_cut(void *arg, enum rw_sim_op op, const char *path)
+{
+    int *writes = arg;
+    (void)path;
+    *writes += op == RW_SIM_OP_WRITE;
+    assert_true(op != RW_SIM_OP_TRUNCATE || *writes == 2);
+}
+
 static void a_full_disk_takes_the_batch(void **state)
 {
     (void)state;
@@ -187,8 +196,12 @@ static void a_full_disk_takes_the_batch(void **state)
     assert_int_equal(log_test_open(&t, false, 0), RW_OK);
     append_synced(&t, 4);
     const struct rw_sim_faults full = {.full_at = 1}, none = {0};
+    int writes = 0;
     rw_sim_disk_arm(t.disk, &full);
+    rw_sim_disk_watch(t.disk, forbid_early_cut, &writes);
     log_test_append(&t, 1, 1000, 100);
+    rw_sim_disk_watch(t.disk, NULL, NULL);
+    assert_int_equal(writes, 2);
     rw_sim_disk_arm(t.disk, &none);
     assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
     assert_int_equal(log_test_read_all(&t, 0, NULL), 5);
