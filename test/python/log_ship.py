@@ -12,7 +12,7 @@ import threading
 import time
 from pathlib import Path
 
-from kit import PATIENCE, SPREAD, Broker, Cluster, batch, free_port, here, main, numbered, options
+from kit import PATIENCE, SPREAD, Broker, Cluster, free_port, here, main, numbered, options
 from kit import rollway, same, scenario, spawn, text_of, until, values, write_file
 from kit.certificates import Certificate
 from kit.needs import need
@@ -171,14 +171,18 @@ def tls():
     same(numbered("v", 2), values(broker.read("t")))
 
 
-@scenario("old timestamps are kept with a warning, or renewed on request")
+@scenario("a record that the topic would soon delete is refused, or renewed on request")
 def old_records():
-    broker, log = Broker("log.retention.check.interval.ms=3600000"), Log(here("log"))
-    log.append("old", timestamp_ms=1000)
-    assert "retention of t may delete it" in ship(broker, "--quiet")
+    broker, log = Broker(), Log(here("log"))
+    log.append("new")
     log.append("old", timestamp_ms=2000)
+    assert "retention of t could delete it" in ship(broker, "--quiet", status=1)
+    same((["new"], 1), (values(broker.read("t")), log.committed(READER)))
     ship(broker, "--renew-timestamps")
-    kept, renewed = consumed(broker)
+    broker.rollway("topic", "alter", "t", "--set", "retention.ms=-1")
+    log.append("old", timestamp_ms=1000)
+    ship(broker)
+    _, renewed, kept = consumed(broker)
     same(1000, kept["timestamp"])
     assert renewed["timestamp"] > 10**12 and "2000" in str(renewed["headers"]), renewed
 
@@ -193,24 +197,6 @@ def unsynced(durability):
                    check=True, capture_output=True)
     assert re.search(rf"fdatasync\(\d+<\S*{FIRST}>.*v-0", text_of(here("trace")), re.S)
     same((numbered("v", 3), 3), (values(broker.read("t")), log.committed(READER)))
-
-
-@scenario("a batch that the writer takes back after a failed write is not shipped")
-def taken_back():
-    broker = Broker()
-    filled(1).close()
-    log, segment = Log(here("log"), read_only=True), Path(here("log"), FIRST)
-    follow(broker)
-    reaches(log, 1)
-    size, began = segment.stat().st_size, time.monotonic()
-    with segment.open("ab") as file:
-        file.write(struct.pack(">q", 1) + batch([b"taken back"])[8:])
-    time.sleep(0.3)
-    os.truncate(segment, size)
-    if time.monotonic() - began < 1:  # otherwise the machine has stalled, and it may be shipped
-        Log(here("log")).append("kept")
-        reaches(log, 2)
-        same(["v-0", "kept"], values(broker.read("t")))
 
 
 # ---- kills and outages ----
@@ -297,6 +283,17 @@ def long_outage():
         log.append("v-3")
         reaches(log, 4)
     same(numbered("v", 4), values(broker.read("t")))
+
+
+@scenario("a batch that has grown too old during an outage is not sent again")
+def aged_in_doubt():
+    broker = Broker()
+    broker.rollway("topic", "create", "t", "-c", "retention.ms=20000")
+    with Trap(broker) as trap, Log(here("log")) as log:
+        trap.action = lambda: time.sleep(6)
+        log.append("v", timestamp_ms=time.time_ns() // 1000000 - 5000)
+        ends(follow(broker), 1, "retention of t could delete it")
+        same((0, 0), (broker.end("t"), log.committed(READER)))
 
 
 @scenario("a deleted batch in doubt is settled by the broker's memory of the producer", False)
@@ -461,7 +458,7 @@ def restored():
     same(["v-0", "v-1", "v-2", "new"], values(broker.read("t")))
 
 
-@scenario("copies of a log continue where the original was, and share no sequence numbers")
+@scenario("a copy of a log is shipped only after a reset, and shares no sequence numbers")
 def copied():
     broker = Broker()
     filled(2).close()
@@ -469,7 +466,10 @@ def copied():
     shutil.copytree(here("log"), here("copy"))
     for name in "log", "copy":
         Log(here(name)).append(name)
-        same(name == "copy", "seems to be a copy" in ship(broker, directory=name))
+    ship(broker)
+    assert "is a copy" in ship(broker, directory="copy", status=8)
+    ship(broker, "--reset-to", "committed", directory="copy")
+    ship(broker, directory="copy")
     same(["v-0", "v-1", "log", "copy"], values(broker.read("t")))
 
 

@@ -147,6 +147,8 @@ static int settle_batches(void *shipment, struct rw_client_err *err)
     int rc = rw_ship_destination_check(s, err);
     for (int32_t i = 0; i < s->round.n && !rc; i++)
         rc = settle_batch(s, i, err);
+    if (!rc && rw_ship_round_is_outdated(s))
+        return rw_client_fail(err, RW_E_FENCED, "the batches have to be built again");
     return rc;
 }
 

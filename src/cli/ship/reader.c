@@ -5,6 +5,7 @@
  *   no committed offset                 it is new, or forgotten     commits the log start offset
  *   no progress                         a program has committed     begins there
  *   the progress of another log id      the log was restored        fails: it may have been further
+ *   the progress of another file        the log was copied          fails, for the same reason
  *   a sent offset below the progress    the log was truncated       lowers the progress to it
  *   a lower committed offset            somebody has moved it back  lowers the progress to it
  *   a higher committed offset           the last round succeeded    raises the progress to it
@@ -112,11 +113,7 @@ static int check_origin(struct rw_shipment *s, int64_t committed)
     if (!rw_uuid_eq(now.log_id, s->progress.log_id))
         return fail_without_progress(s, "was restored from a backup", committed);
     if (now.file_id != s->progress.file_id)
-        rw_cli_note(s->cli,
-                    "%s seems to be a copy: if the original was shipped beyond offset %" PRId64
-                    ", those records are shipped again",
-                    s->dir, committed);
-    s->progress.file_id = now.file_id;
+        return fail_without_progress(s, "is a copy of a log that was being shipped", committed);
     return RW_OK;
 }
 

@@ -11,7 +11,7 @@
 
 /* Of all batches together. Only a batch that has needed more than its share frees its memory. */
 enum { ROUND_BYTES = 16 << 20, HEADER_OVERHEAD = 10, RENEWAL_BYTES = 64 };
-enum { DEFAULT_RETENTION_MS = 7 * 24 * 60 * 60 * 1000 };
+enum { DEFAULT_RETENTION_MS = 7 * 24 * 60 * 60 * 1000, OUTDATED_MIN_MS = 2000 };
 
 static void free_batches(struct rw_ship_round *r)
 {
@@ -62,21 +62,37 @@ static size_t size_of(const struct rw_shipment *s, const struct rollway_record *
     return s->renews_timestamps ? n + RENEWAL_BYTES : n;
 }
 
-static void warn_of_age(struct rw_shipment *s, const struct rollway_record *r, int64_t now_ms)
+static int64_t age_limit_ms(const struct rw_shipment *s)
 {
-    struct rw_ship_destination *d = &s->destination;
-    const int64_t limit_ms = d->renewal.is_guessed ? DEFAULT_RETENTION_MS : d->renewal.limit_ms;
-    if (d->has_warned_of_age || !rw_record_expires_soon(limit_ms, r->timestamp_ms, now_ms))
-        return;
-    d->has_warned_of_age = true;
-    rw_cli_fail(s->cli, RW_EXIT_OK, "raise retention.ms, or give --renew-timestamps",
-                "warning: the record at offset %" PRId64
-                " is so old that the retention of %s may delete it before it is read",
-                r->offset, s->topic);
+    const struct rw_renewal *renewal = &s->destination.renewal;
+    return renewal->is_guessed ? DEFAULT_RETENTION_MS : renewal->limit_ms;
+}
+
+bool rw_ship_round_is_outdated(const struct rw_shipment *s)
+{
+    const int64_t waited_ms = rw_wall_ms(rw_os_env()->clock) - s->round.filled_ms;
+    return age_limit_ms(s) >= 0 && waited_ms > rw_max(age_limit_ms(s) / 4, OUTDATED_MIN_MS);
+}
+
+/* Once it is committed, the log may delete the record too. */
+static int check_age(struct rw_shipment *s, const struct rollway_record *r)
+{
+    if (s->renews_timestamps ||
+        !rw_record_expires_soon(age_limit_ms(s), r->timestamp_ms, s->round.filled_ms))
+        return RW_OK;
+    rw_client_fail(&s->err, RW_E_TIMESTAMP,
+                   "the record at offset %" PRId64
+                   " is so old that the retention of %s could delete it before it is read",
+                   r->offset, s->topic);
+    rw_client_hint(&s->err, "%s, or give --renew-timestamps",
+                   s->destination.renewal.is_guessed
+                       ? "the default of 7 days was assumed: allow DescribeConfigs on the topic"
+                       : "raise the topic's retention.ms");
+    return RW_E_TIMESTAMP;
 }
 
 static int add_record(struct rw_shipment *s, struct rw_ship_batch *b,
-                      const struct rollway_record *r, int64_t now_ms)
+                      const struct rollway_record *r)
 {
     struct rw_ship_round *round = &s->round;
     struct rw_record record = {.offset = -1,
@@ -95,8 +111,6 @@ static int add_record(struct rw_shipment *s, struct rw_ship_batch *b,
     }
     if (s->renews_timestamps)
         rw_renewal_apply(&s->destination.renewal, s->cli, s->topic, &record, round->headers, &n);
-    else
-        warn_of_age(s, r, now_ms);
     if (b->builder.count == 0)
         b->first = r->offset;
     const int rc = rw_builder_add(&b->builder, &record, round->headers, n);
@@ -113,7 +127,6 @@ static bool is_full(const struct rw_ship_round *r, const struct rw_builder *b, s
 static int read_records(struct rw_shipment *s, bool is_retry, int64_t *end)
 {
     const int64_t from = rw_ship_progress_low(&s->progress);
-    const int64_t now_ms = rw_wall_ms(rw_os_env()->clock);
     struct rollway_record r;
     size_t bytes = 0;
     int rc = rw_ship_source_seek(s, from);
@@ -125,12 +138,14 @@ static int read_records(struct rw_shipment *s, bool is_retry, int64_t *end)
         if (r.offset < p->next || (is_retry && r.offset >= p->end))
             continue;
         const size_t size = size_of(s, &r);
-        if (!is_retry && (bytes >= ROUND_BYTES || is_full(&s->round, &b->builder, size))) {
+        rc = check_age(s, &r);
+        if (!is_retry && bytes > 0 &&
+            (rc || bytes >= ROUND_BYTES || is_full(&s->round, &b->builder, size))) {
             *end = r.offset;
-            break;
+            return RW_OK;
         }
         bytes += size;
-        rc = add_record(s, b, &r, now_ms);
+        rc = rc ? rc : add_record(s, b, &r);
     }
     /* The records before a corrupt batch are shipped first. */
     if (rc != RW_E_CORRUPT || is_retry || rollway_cursor_offset(s->source.cursor) == from)
@@ -155,6 +170,7 @@ int rw_ship_round_fill(struct rw_shipment *s, int64_t end)
     struct rw_ship_progress *progress = &s->progress;
     const bool is_retry = rw_ship_progress_is_in_doubt(progress);
     clear_batches(&s->round, progress->n);
+    s->round.filled_ms = rw_wall_ms(rw_os_env()->clock);
     int rc = read_records(s, is_retry, &end);
     for (int32_t i = 0; i < progress->n && !rc; i++)
         if (s->round.batches[i].builder.count > 0)

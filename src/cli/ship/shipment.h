@@ -3,7 +3,7 @@
  * the rounds.
  *
  * A function that fails describes why in `err`. RW_E_FENCED means that the log was truncated or
- * replaced, and calls for rw_ship_resume().
+ * replaced, or that the round is outdated, and calls for rw_ship_resume().
  */
 #pragma once
 
@@ -48,13 +48,13 @@ struct rw_ship_round {
     struct rw_record_header *headers; /* of the record that is being added */
     size_t headers_cap;
     struct rw_codecs *codecs;
+    int64_t filled_ms;
 };
 
 struct rw_ship_destination {
     struct rw_topic *topic; /* NULL: the cluster has not been reached yet */
     int64_t surveyed_us;    /* when the topic's end offsets were last fetched; 0: never */
     struct rw_renewal renewal;
-    bool has_warned_of_age;
 };
 
 struct rw_ship_delivery {
@@ -121,6 +121,8 @@ RW_MUST int rw_ship_reader_forget(struct rw_shipment *s);
 
 /* Plans batches of records below `end`. If batches are in doubt, it rebuilds those instead. */
 RW_MUST int rw_ship_round_fill(struct rw_shipment *s, int64_t end);
+/* Whether an outage has lasted so long that the ages of the records must be checked again. */
+bool rw_ship_round_is_outdated(const struct rw_shipment *s);
 void rw_ship_round_deinit(struct rw_ship_round *r);
 
 /* ---- destination.c ---- */

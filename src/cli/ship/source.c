@@ -2,9 +2,8 @@
  * Reads the log, as far as its records are there to stay.
  *
  * A record that the writer has synced is shipped at once. A writer may also sync late or never, or
- * be killed before it does. The shipper then syncs the files itself, but only for records that have
- * stayed in them for a second: a write that fails on a full disk can leave whole batches visible
- * until the writer's next system calls remove them.
+ * be killed before it does. The shipper then syncs the files itself, after a second. That is safe
+ * on a full disk too: the library writes one batch at a time, and cuts off only an incomplete one.
  */
 #include "cli/ship/shipment.h"
 
