@@ -36,6 +36,7 @@ int rollway_append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
         (void)rollway_fail_code(log, rollway_save_state(log, INT64_MAX),
                                 "saving the recovery point");
     rollway_save_progress(log);
+    rollway_write_back_count(log, n);
     if (log->retainer.wake && rw_log_is_too_large(log->log, INT64_MAX))
         log->env->sync->broadcast(log->env->sync, log->retainer.wake);
     tell_waiters(log);

@@ -40,6 +40,21 @@ struct rollway_thread {
     struct rw_cond *wake; /* with `append`; NULL: the thread does not run */
 };
 
+enum { ROLLWAY_UNSYNCED_BYTES = 64 << 20 };
+
+enum rollway_write_back_state {
+    ROLLWAY_WRITE_BACK_NONE,
+    ROLLWAY_WRITE_BACK_RUNNING,
+    ROLLWAY_WRITE_BACK_ENDED /* and not joined yet */
+};
+
+/* write_back.c. With `append`, except that the thread sets its last state. */
+struct rollway_write_back {
+    uint64_t bytes; /* appended since the last thread began */
+    pthread_t thread;
+    _Atomic(enum rollway_write_back_state) state;
+};
+
 /* The directory as a read-only log last listed it (follow.c). */
 struct rollway_listed {
     uint64_t id;
@@ -112,6 +127,7 @@ struct rollway_log {
     struct rw_plain open; /* ... this counts, which runs ahead of the builder (append.c) */
     int64_t epoch;        /* leader epoch of new batches */
     struct rollway_thread flusher, retainer;
+    struct rollway_write_back write_back;
     atomic_int retained;   /* segments deleted that rollway_log_retain() has not reported */
     bool closing;          /* with `append` */
     struct rw_link writer; /* in the list of this process's handles that hold a lock */
@@ -158,6 +174,15 @@ void rollway_save_progress(struct rollway_log *log);
 RW_MUST int rollway_flush_and_save(struct rollway_log *log);
 /* After everything was closed cleanly. */
 RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
+
+/* ---- write_back.c ---- */
+
+/* The thread blocks all signals. RW_E_LIMIT. */
+RW_MUST int rollway_thread_spawn(pthread_t *ret_id, void *(*run)(void *), void *arg);
+/* After an append of so many bytes. `append` is held. */
+void rollway_write_back_count(struct rollway_log *log, size_t bytes);
+/* Waits for a running sync, which takes `append`. Nobody may append meanwhile. */
+void rollway_write_back_join(struct rollway_log *log);
 
 /* ---- follow.c ---- */
 
@@ -302,8 +327,6 @@ RW_MUST int rollway_retain(struct rollway_log *log);
 
 /* ---- threads.c ---- */
 
-/* The thread blocks all signals. RW_E_LIMIT. */
-RW_MUST int rollway_thread_spawn(pthread_t *ret_id, void *(*run)(void *), void *arg);
 /* Starts the threads that the options ask for: all or none. */
 RW_MUST int rollway_threads_start(struct rollway_log *log);
 void rollway_threads_stop(struct rollway_log *log);

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/parent_only.h"
 #include "log/format/checkpoint.h"
 #include "log/datadir/dir.h"
 #include "os/inherited.h"
@@ -29,21 +30,36 @@ static void unlock_writers(void)
     pthread_mutex_unlock(&writers_mutex);
 }
 
+/* In this order, because a writer opens its lock file with the list's mutex held. */
+static void before_fork(void)
+{
+    lock_writers();
+    rollway_parent_only_lock();
+}
+
+static void after_fork_in_parent(void)
+{
+    rollway_parent_only_unlock();
+    unlock_writers();
+}
+
 static void drop_locks_in_child(void)
 {
     struct rw_link *it;
+    rollway_parent_only_drop();
     while ((it = rw_list_pop(&writers))) {
         struct rollway_log *log = RW_CONTAINER(it, struct rollway_log, writer);
         rw_os_file_drop_inherited(log->lock ? log->lock : rw_log_dir_lock_file(log->parent));
         log->is_inherited = true;
         log->flusher.wake = log->retainer.wake = NULL; /* threads are not inherited either */
+        log->write_back.state = ROLLWAY_WRITE_BACK_NONE;
     }
     unlock_writers();
 }
 
 static void watch_forks(void)
 {
-    is_watching_forks = pthread_atfork(lock_writers, unlock_writers, drop_locks_in_child) == 0;
+    is_watching_forks = pthread_atfork(before_fork, after_fork_in_parent, drop_locks_in_child) == 0;
 }
 
 static bool is_locked_by_this_process(const char *home)

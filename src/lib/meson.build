@@ -1,7 +1,7 @@
 # librollway: the public C API of include/rollway/log.h over log and os. Only rollway_* leaves the shared
 # library (visibility and version script).
-lib_sources = files('error.c', 'place.c', 'lock.c', 'mappings.c', 'record_index.c', 'state.c', 'identity.c', 'fence.c', 'reserve.c',
-  'history.c', 'reader_file.c', 'follow.c', 'handle.c',
+lib_sources = files('error.c', 'place.c', 'parent_only.c', 'lock.c', 'mappings.c', 'record_index.c', 'state.c', 'write_back.c',
+  'identity.c', 'fence.c', 'reserve.c', 'history.c', 'reader_file.c', 'follow.c', 'handle.c',
   'append.c', 'readers.c', 'manage.c', 'cursor_load.c', 'cursor.c', 'retention.c', 'compact.c', 'threads.c', 'term.c', 'unshared.c',
   'cohort.c', 'share_serve.c', 'share_host.c', 'share_client.c', 'open.c')
 lib_deps = [log, os_files, dep_threads]

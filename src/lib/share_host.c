@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "lib/parent_only.h"
 #include "lib/share_serve.h"
 #include "log/format/checkpoint.h"
 
@@ -137,8 +138,10 @@ static int open_writer(struct rollway_host *host)
                                                 .no_cut = given->no_cut};
     struct rollway_log *writer;
     int rc = rollway_handle_new(host->shared->dir, &options, &writer);
-    if (!rc)
-        rc = rollway_unshared_open(writer);
+    if (rc)
+        return rc;
+    writer->env = rollway_parent_only_env();
+    rc = rollway_unshared_open(writer);
     if (!rc)
         host->service.writer = writer;
     return rc;

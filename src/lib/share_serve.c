@@ -7,8 +7,6 @@
 #include "log/segment/scan.h"
 
 /* The next host has to check and sync all unsynced records while the writers wait. */
-enum { UNSYNCED_BYTES_MAX = 64 << 20 };
-
 struct call {
     struct rollway_log *writer;
     struct rollway_service *service;
@@ -89,8 +87,8 @@ static int serve_append(struct call *c)
     }
     if (rc)
         return rc;
-    if (!c->request.syncs &&
-        atomic_fetch_add(&c->service->unsynced_bytes, c->request.batch_bytes) < UNSYNCED_BYTES_MAX)
+    if (!c->request.syncs && atomic_fetch_add(&c->service->unsynced_bytes, c->request.batch_bytes) <
+                                 ROLLWAY_UNSYNCED_BYTES)
         return RW_OK;
     c->service->unsynced_bytes = 0;
     rc = rollway_cohort_sync(&c->service->cohort, c->writer, c->result.value);

@@ -5,8 +5,6 @@
  */
 #include "lib/lib.h"
 
-#include <signal.h>
-
 static void *flusher_thread(void *arg)
 {
     struct rollway_log *log = arg;
@@ -45,17 +43,6 @@ static void *retainer_thread(void *arg)
         rollway_unlock_append(log);
     }
     return NULL;
-}
-
-int rollway_thread_spawn(pthread_t *ret_id, void *(*run)(void *), void *arg)
-{
-    /* The thread inherits this mask, so it never receives a signal meant for the program. */
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int error = pthread_create(ret_id, NULL, run, arg);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return error ? RW_E_LIMIT : RW_OK;
 }
 
 static int start_thread(struct rollway_log *log, struct rollway_thread *thread,

@@ -39,6 +39,7 @@ int rollway_unshared_close(struct rollway_log *log)
         rc = rollway_write_buffer(log);
         rollway_unlock_append(log);
     }
+    rollway_write_back_join(log);
     int64_t end = rw_log_end(log->log);
     if (!rc && writer)
         rc = rollway_flush_and_save(log);

@@ -163,6 +163,33 @@ def orphan() -> None:
         host.join()
 
 
+@scenario("a child of the host keeps none of its segments open")
+def no_inherited_segments() -> None:
+    def open_segments(pid: int | None) -> list[str]:
+        names = (os.path.realpath(link) for link in Path(f"/proc/{pid}/fd").iterdir())
+        return [name for name in names if "/inherited/0" in name]
+
+    with Log("inherited", shared=True) as log:
+        log.append("one")
+        has_started = processes.Event()
+        child = start(lambda: (has_started.set(), time.sleep(PATIENCE)))
+        assert has_started.wait(PATIENCE) and open_segments(os.getpid())
+        same([], open_segments(child.pid))
+        kill(child)
+
+
+@scenario("a log that is never flushed is synced after 64 MiB", False)
+@scenario("a shared log that is never flushed is synced after 64 MiB", True)
+def written_back(shared: bool) -> None:
+    with Log(f"unflushed-{shared}", durability="os", shared=shared) as log:
+        for _ in range(120):
+            log.append(bytes(1 << 19))
+        same(0, log.durable_offset)
+        for _ in range(10):
+            log.append(bytes(1 << 19))
+        until(lambda: log.durable_offset >= 128, "it is not synced")
+
+
 @scenario("children use the Log that their parent has opened, but not its iterators")
 def inherited() -> None:
     with Log("inherited", shared=True) as log:
