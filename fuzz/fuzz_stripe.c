@@ -5,6 +5,7 @@
 #include "base/crc32c.h"
 #include "fuzz.h"
 #include "search/decoding.h"
+#include "search/index/column_list.h"
 #include "search/index/dictionary.h"
 #include "sim/env.h"
 
@@ -35,6 +36,34 @@ static void repair_block_checksums(struct rw_buf *directory, const struct rw_buf
     }
 }
 
+/* Writes the list of columns again, with the checksums that they have now. */
+static void repair_column_checksums(struct rw_buf *fields, const struct rw_buf *blocks)
+{
+    struct rw_unpack section = rw_unpack(rw_packed(fields));
+    const struct rw_str text = rw_unpack_text(&section);
+    struct rw_unpack in = rw_unpack(rw_slice(text.p, (size_t)text.n));
+    struct rw_buf list = {0}, repaired = {0};
+    uint64_t at = 0;
+    for (int i = 0; i < 3; i++) /* the last is where the columns begin */
+        rw_pack_number(&list, at = rw_unpack_number(&in));
+    for (uint64_t size; in.n > 0; at += size) {
+        rw_pack_text(&list, rw_unpack_text(&in));
+        rw_pack_number(&list, rw_unpack_number(&in));
+        rw_pack_number(&list, size = rw_unpack_number(&in));
+        const uint64_t crc = size ? rw_unpack_number(&in) : 0;
+        if (size)
+            rw_pack_number(&list, at < blocks->n && size <= blocks->n - at
+                                      ? rw_crc32c(0, blocks->p + at, size)
+                                      : crc);
+    }
+    rw_pack_text(&repaired, (struct rw_str){(const char *)list.p, (int32_t)list.n});
+    rw_buf_add(&repaired, section.p, section.n);
+    rw_buf_deinit(&list);
+    rw_buf_deinit(in.failed || section.failed ? &repaired : fields);
+    if (repaired.p)
+        *fields = repaired;
+}
+
 static void change_stripe(struct search_rig *rig, int64_t to, const uint8_t *data, size_t size)
 {
     struct rw_buf sections[RW_SECTIONS] = {0};
@@ -60,6 +89,7 @@ static void change_stripe(struct search_rig *rig, int64_t to, const uint8_t *dat
             section->n = at + 1;
     }
     repair_block_checksums(&sections[RW_SECTION_DIRECTORY], &sections[RW_SECTION_BLOCKS]);
+    repair_column_checksums(&sections[RW_SECTION_FIELDS], &sections[RW_SECTION_BLOCKS]);
     RW_ASSERT(rw_stripe_write(&rig->source, &s.header, notes, sections) == RW_OK);
     for (size_t i = 0; i < RW_SECTIONS; i++)
         rw_buf_deinit(&sections[i]);
@@ -75,7 +105,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                           "_time:>=1970-01-01T00:00:01Z",
                                           "| count by _time:1s, _stream, level",
                                           "| count by dc",
-                                          "level:warn"};
+                                          "level:warn",
+                                          "id:>12350 OR app:a* | count by _time:2s, app",
+                                          "| stats by (dc) avg(id), count_uniq(app), median(id)",
+                                          "_offset:>0 -id:=1 | fields id, app"};
     struct rw_sim_env sim;
     struct search_rig rig;
     struct rw_index_state state;

@@ -34,7 +34,8 @@ enum rw_cache_kind {
     RW_CACHE_HEAD, /* of a cold object */
     RW_CACHE_BLOCK,
     RW_CACHE_SAMPLE, /* of a log's first batch */
-    RW_CACHE_PLAIN   /* no record of a piece names a schema */
+    RW_CACHE_PLAIN,  /* no record of a piece names a schema */
+    RW_CACHE_COLUMN
 };
 
 struct rw_cache_usage {

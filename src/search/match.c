@@ -134,6 +134,21 @@ size_t rw_matcher_bytes(const struct rw_matcher *m)
     return bytes;
 }
 
+const struct rw_filter *rw_matcher_filter(const struct rw_matcher *m)
+{
+    return m->filter;
+}
+
+const struct rw_matcher *rw_matcher_child(const struct rw_matcher *m)
+{
+    return m->child;
+}
+
+const struct rw_matcher *rw_matcher_next(const struct rw_matcher *m)
+{
+    return m->next;
+}
+
 static bool has_word_edges(const struct rw_matcher *m, struct rw_str value, const char *p)
 {
     return (m->filter->left != RW_EDGE_WORD || rw_text_is_edge(value, p)) &&

@@ -17,6 +17,10 @@ RW_MUST int rw_matcher_copy(const struct rw_matcher *m, const atomic_bool *stop,
                             struct rw_matcher **ret_matcher, struct rw_err *ret_err);
 size_t rw_matcher_bytes(const struct rw_matcher *m);
 void rw_matcher_free(struct rw_matcher *m); /* NULL is fine */
+/* Its tree: the filter that it tests, its first operand, and its parent's next one. */
+const struct rw_filter *rw_matcher_filter(const struct rw_matcher *m);
+const struct rw_matcher *rw_matcher_child(const struct rw_matcher *m);
+const struct rw_matcher *rw_matcher_next(const struct rw_matcher *m);
 /* For all the records that r stands for. With RW_SAME_RECORD, "maybe" means that a regular
  * expression was too much work. */
 enum rw_verdict rw_matcher_test(const struct rw_matcher *m, struct rw_search_record *r,

@@ -137,6 +137,7 @@ struct rw_query {
     bool entry_only;       /* ... as far as they belong to its entry (line/entry.h) */
     struct rw_str fields[RW_QUERY_NAMES_MAX]; /* for whoever prints them; none: all */
     size_t n_fields;
+    bool only_fields; /* of a row, only those, its place, time and level are used: not its bytes */
 
     /* Groups. Bucket k is [origin_ms + k * step_ms, origin_ms + (k + 1) * step_ms). */
     int64_t step_ms, origin_ms; /* step 0: not by time */

@@ -47,9 +47,10 @@ void rw_query_pack(const struct rw_query *q, struct rw_buf *out)
         rw_pack_text(out, q->stats[i].name);
         rw_pack_double(out, q->stats[i].quantile);
     }
-    /* The tenants travel where older brokers pass over them: an operator has no use for a text. */
+    /* These travel where older brokers pass over them: an operator has no use for a text. */
     struct rw_filter root = *q->filter;
     root.text = q->tenants;
+    root.ignore_case = q->only_fields;
     pack_filter(&root, out);
 }
 
@@ -140,7 +141,9 @@ int rw_query_unpack_members(struct rw_unpack *in, struct rw_query *q)
     q->filter = unpack_filter(&u, NULL, 0);
     if (q->filter) {
         q->tenants = q->filter->text;
+        q->only_fields = q->filter->ignore_case;
         q->filter->text = RW_STR_LIT("");
+        q->filter->ignore_case = false;
     }
     return u.lacks_memory ? RW_E_NOMEM : in->failed || in->n > 0 ? RW_E_INVAL : RW_OK;
 }

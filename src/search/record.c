@@ -21,6 +21,7 @@
 #include "search/header_labels.h"
 #include "search/key.h"
 #include "search/level.h"
+#include "search/outer_fields.h"
 #include "search/shape.h"
 #include "search/short_text.h"
 #include "search/stream.h"
@@ -640,6 +641,13 @@ struct rw_search_fields rw_search_record_labels(struct rw_search_record *r)
     return (struct rw_search_fields){.at = r->fields.at, .n = r->n_labels};
 }
 
+struct rw_search_fields rw_search_record_outer_fields(struct rw_search_record *r)
+{
+    derive_service(r);
+    read_line(r);
+    return (struct rw_search_fields){.at = r->fields.at, .n = r->n_outer};
+}
+
 static int by_name(const void *a, const void *b)
 {
     const struct rw_search_field *x = a, *y = b;
@@ -703,7 +711,7 @@ static struct rw_str computed(struct rw_search_record *r, struct rw_str name)
     return IS(name, "_stream") ? stream_of(r) : RW_STR_NULL;
 }
 
-/* ---- names that no field has ---- */
+/* ---- names that no field has; index/column_list.c has to know these rules ---- */
 
 static bool is_hidden(struct rw_search_record *r, const struct rw_search_field *f)
 {

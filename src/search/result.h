@@ -27,6 +27,8 @@ struct rw_search_group {
     size_t n_bins;
 };
 
+enum { RW_SEARCH_COLUMNS_MAX = 32 }; /* fields that a query may read from columns */
+
 /* It travels between brokers as an array, so new counters go at its end. */
 struct rw_search_progress {
     uint64_t partitions;
@@ -41,4 +43,7 @@ struct rw_search_progress {
     uint64_t work_us, elapsed_us;
     uint64_t records_held_back; /* offsets from the last stable one to the high watermark */
     uint64_t records_undecoded; /* they name a schema, but were searched as they are stored */
+    uint64_t granules_from_columns, skipped_by_columns;
+    /* By the query's fields (run/columns.h): granules that were scanned and lack that column. */
+    uint64_t lacking_columns[RW_SEARCH_COLUMNS_MAX];
 };

@@ -31,6 +31,7 @@ class World:
     def __init__(self, b):
         self.b, self.rng, self.records = b, random.Random(SEED), []
         self.now, self.skipped, self.asked = 1700000000000, 0, []
+        self.from_columns = 0
 
     def append(self, total):
         rng = self.rng
@@ -104,6 +105,7 @@ class World:
 
     def ask(self, query):
         found, end = search(self.b, query)
+        self.from_columns += "columns:  0 granules answered" not in end["explain"]
         self.skipped += end["bytes_skipped"]
         return found
 
@@ -136,9 +138,25 @@ class World:
         rows = self.ask(f"{text} took:* | sort by took desc | limit 5 | fields took")
         same(took[::-1][:5], [int(r["fields"]["took"]) for r in rows], text)
 
+    def check_columns(self, text, matches):
+        query = f"{text} | stats by (host, status) count(), max(took)"
+        wanted = collections.defaultdict(list)
+        for r in matches:
+            wanted[r.get("host"), r.get("status")].append(int(r.get("took") or -1))
+        same({by: [len(took), max(took) if max(took) >= 0 else None] for by, took in wanted.items()},
+             {tuple(g["by"].values()): list(g["stats"].values()) for g in self.ask(query)}, query)
+        query = f"{text} | fields status, took"
+        same([(r.place, r.get("level"), r.get("status"), r.get("took"))
+              for r in sorted(matches, key=lambda r: (r.time, r.place), reverse=True)],
+             [(place, r["level"], r["fields"]["status"] or "", r["fields"]["took"] or "")
+              for rows in [self.ask(query)] for place, r in zip(places(rows), rows)], query)
+
     def check(self, n):
         rng = self.rng
         odd = [r for r in self.records if "\x1b" in r.line or any(w in r.plain for w in RARE)]
+        bound = rng.choice([int(r.get("took")) for r in self.records if r.get("took")])
+        self.check_columns(f"-took:>{bound}",
+                           [r for r in self.records if int(r.get("took") or -1) <= bound])
         for _ in range(n):
             self.asked.append(random_filter(rng, rng.choice(rng.choice([odd, self.records]))))
             text, holds = rng.choice(self.asked) if rng.random() < 0.2 else self.asked[-1]
@@ -164,6 +182,7 @@ def _():
             troubles[turn % len(troubles)]()
             w.check(10)
         assert w.skipped > 0 and "damaged or outdated" in b.log(), "the index was not used"
+        assert w.from_columns > 0, "columns were not used"
 
 
 main()

@@ -315,6 +315,7 @@ static void start_stream(struct rw_http_call *call, struct stream *s, struct rw_
                                         .progress = send_progress,
                                         .done = end_stream};
     struct rw_err err;
+    take_query->only_fields = take_query->n_fields > 0;
     rw_search_record_init(&s->out.record);
     rw_result_put_heading(&s->out);
     call->state = s;

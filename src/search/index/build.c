@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "search/decoding.h"
 #include "search/detect.h"
+#include "search/index/columns_write.h"
 #include "search/index/dictionary.h"
 #include "search/index/facets.h"
 #include "search/index/levels.h"
@@ -13,6 +14,7 @@
 #include "search/pack.h"
 
 enum { TEXT_BYTES_MAX = 1 << 20 };
+enum { TERMS_PER_COLUMNS_MEMORY = 3 };
 
 struct rw_stripe_builder {
     const struct rw_search_source *source;
@@ -23,6 +25,7 @@ struct rw_stripe_builder {
     struct rw_terms *terms;
     struct rw_granules_writer granules;
     struct rw_facets_writer facets;
+    struct rw_columns_writer *columns;
     struct rw_level_bitmaps levels;
     struct rw_buf sections[RW_SECTIONS];
     uint64_t n_undecoded; /* in the granule */
@@ -73,6 +76,7 @@ static void add_record(struct rw_stripe_builder *b, const struct rw_record *raw)
     rw_search_record_set(r, b->source->topic, b->source->partition, raw);
     rw_granule_count(&b->granules, r);
     rw_facets_count(&b->facets, r);
+    rw_columns_add(b->columns, r);
     if (!b->args->is_cold)
         rw_level_bitmaps_add(&b->levels, rw_search_record_level(r),
                              (uint64_t)(raw->offset - b->header.from));
@@ -105,7 +109,10 @@ struct rw_stripe_builder *rw_stripe_builder_new(const struct rw_search_source *s
     if (!b)
         return NULL;
     b->terms = rw_terms_new(seed, args->give_way ? args->give_way : keep_going);
-    if (!b->terms) {
+    b->columns = rw_columns_writer_new(seed, args->memory_bytes / TERMS_PER_COLUMNS_MEMORY);
+    if (!b->terms || !b->columns) {
+        rw_terms_free(b->terms);
+        rw_columns_writer_free(b->columns);
         rw_free(b);
         return NULL;
     }
@@ -132,6 +139,7 @@ void rw_stripe_builder_free(struct rw_stripe_builder *b)
     rw_terms_free(b->args->spare ? atomic_exchange(b->args->spare, b->terms) : b->terms);
     rw_granules_writer_deinit(&b->granules);
     rw_facets_clear(&b->facets);
+    rw_columns_writer_free(b->columns);
     rw_level_bitmaps_deinit(&b->levels);
     rw_search_record_deinit(&b->record);
     rw_free(b);
@@ -141,6 +149,7 @@ void rw_stripe_begin_granule(struct rw_stripe_builder *b, struct rw_batches *rea
 {
     b->granule = rw_granule_begin(&b->granules, b->header.to);
     b->terms->granule = (uint16_t)b->header.granules++;
+    rw_columns_begin_granule(b->columns);
     reader->damaged = 0;
     reader->met_doubt = false;
 }
@@ -212,10 +221,12 @@ static int end_sections(struct rw_stripe_builder *b)
     if (rc || (rc = rw_terms_sort(b->terms)) != RW_OK)
         return rc;
     rw_time_tree_write(b->granules.granules, granules, &b->sections[RW_SECTION_TIMES]);
-    rw_facets_write(&b->facets, &b->sections[RW_SECTION_FACETS]);
     rw_level_bitmaps_write(&b->levels, &b->sections[RW_SECTION_LEVELS]);
     rw_dictionary_write(b->terms, granules, &b->sections[RW_SECTION_DIRECTORY],
                         &b->sections[RW_SECTION_BLOCKS]);
+    rw_columns_write(b->columns, b->header.bytes, &b->sections[RW_SECTION_FIELDS],
+                     &b->sections[RW_SECTION_BLOCKS]);
+    rw_facets_write(&b->facets, &b->sections[RW_SECTION_FIELDS]);
     return RW_OK;
 }
 
@@ -247,7 +258,7 @@ static int add_granule(struct rw_stripe_builder *b, struct rw_batches *reader)
     }
     rw_stripe_end_granule(b, reader, reader->at);
     if (b->args->terms_gauge)
-        *b->args->terms_gauge = b->terms->memory;
+        *b->args->terms_gauge = b->terms->memory + rw_columns_memory(b->columns);
     if (!rc && b->args->pace && !b->args->pace(b->args->arg, stored))
         return RW_E_CANCELED;
     return rc;

@@ -7,7 +7,7 @@
 struct rw_build_args {
     size_t granule_bytes; /* of decompressed records */
     size_t stripe_bytes;
-    size_t memory_bytes; /* a stripe ends early when its terms take so much */
+    size_t memory_bytes; /* a stripe ends early when its terms take so much; columns add a third */
     /* After each granule, with the bytes that were read from the log; it may sleep. False: give up
      * with RW_E_CANCELED. May be NULL. */
     bool (*pace)(void *arg, size_t bytes);
@@ -17,7 +17,7 @@ struct rw_build_args {
      * Builders may share it. */
     _Atomic(struct rw_terms *) *spare;
     bool is_cold;                /* no bitmaps of levels, which would be most of an object's head */
-    _Atomic size_t *terms_gauge; /* is told what the terms take; may be NULL */
+    _Atomic size_t *terms_gauge; /* is told what terms and columns take; may be NULL */
 };
 
 /* Writes a stripe that begins at `from` and ends at `to`, a batch's end, or when it is full. */

@@ -197,11 +197,11 @@ static void reduce_wanted(struct wanted *w, enum rw_precision precision)
 /* Of a cold stripe, each read that misses is a round trip. A part of a number is looked for in all
  * classes, and the next word of a phrase among the same few blocks. */
 static struct rw_terms_range near_blocks(const struct rw_term_lookup *l, unsigned class,
-                                         struct rw_terms_range of_class,
+                                         size_t terms_size, struct rw_terms_range of_class,
                                          struct rw_terms_range of_keys)
 {
     if (l->open_left && rw_token_class(l->token) != RW_CLASS_WORD)
-        return (struct rw_terms_range){0, l->stripe->header.sizes[RW_SECTION_BLOCKS]};
+        return (struct rw_terms_range){0, terms_size};
     return class == RW_CLASS_WORD && of_class.to - of_class.from <= FEW_WORDS_BYTES ? of_class
                                                                                     : of_keys;
 }
@@ -230,7 +230,7 @@ static void search_class(struct rw_term_lookup *l, struct wanted w)
         from = first_above(directory, from + 1, to, w.low - 1) - 1;
     if (from < to)
         l->stripe->near = near_blocks(
-            l, w.class, of_class,
+            l, w.class, start_of(directory, blocks), of_class,
             (struct rw_terms_range){start_of(directory, from), start_of(directory, to)});
     struct places table;
     if (w.places && from < to) {

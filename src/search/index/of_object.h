@@ -1,6 +1,6 @@
 /* Packing offsets of a log into a cold object (cold/packer.h), together with their index: a stripe
  * with one granule for each block. Blocks; uses the log's [R] functions only.
- * It takes up to 70 MB, the object included. */
+ * It takes up to 80 MB, the object included. */
 #pragma once
 
 #include <stdatomic.h>

@@ -15,6 +15,8 @@
 
 enum { SECTIONS_AT = 80, CRC_AT = SECTIONS_AT + 8 * RW_SECTIONS, HEADER_SIZE = CRC_AT + 4 };
 
+enum { VERSION_AT = 8, LAYOUT_AT = 10, LAYOUT_WITHOUT_NOTES = 6, LAYOUT_WITH_NOTES = 7 };
+
 enum { NOTES_AT = HEADER_SIZE + 4, NOTES_BYTES_MAX = 64 << 10 };
 
 enum { SECTION_BYTES_MAX = 64 << 20, ZSTD_LEVEL = 1 };
@@ -53,16 +55,12 @@ static int read_log_crc(struct rw_log *log, int64_t to, uint32_t *ret_crc)
     return rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc;
 }
 
-static uint32_t version_of(const struct rw_stripe_header *h, bool has_notes)
-{
-    return (h->is_file ? RW_STRIPE_VERSION : RW_STRIPE_VERSION_IN_OBJECT) - (has_notes ? 0U : 1U);
-}
-
 static void encode_header(const struct rw_search_source *source, struct rw_stripe_header *h,
                           struct rw_slice notes, uint8_t p[HEADER_SIZE])
 {
     memcpy(p, MAGIC, 8);
-    rw_store_be32(p + 8, version_of(h, notes.n > 0));
+    rw_store_be16(p + VERSION_AT, h->version);
+    rw_store_be16(p + LAYOUT_AT, notes.n > 0 ? LAYOUT_WITH_NOTES : LAYOUT_WITHOUT_NOTES);
     rw_store_be32(p + 12, (uint32_t)source->partition);
     memcpy(p + 16, source->topic_id.b, 16);
     rw_store_be64(p + 32, (uint64_t)h->from);
@@ -111,6 +109,7 @@ int rw_stripe_encode(const struct rw_search_source *source, struct rw_stripe_hea
 {
     struct rw_codecs *codecs = NULL;
     const size_t start = out->n;
+    header->version = RW_STRIPE_VERSION;
     if (rw_buf_extend(out, HEADER_SIZE) && notes.n) {
         rw_buf_add_be32(out, (uint32_t)notes.n);
         rw_buf_add(out, notes.p, notes.n);
@@ -143,7 +142,6 @@ int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_head
     struct rw_buf front = {0};
     struct rw_source_key key;
     struct rw_path path;
-    header->is_file = true;
     int rc = read_log_crc(source->log, header->to, &header->log_crc);
     if (!rc)
         rc = rw_stripe_encode(source, header, notes, sections, &front);
@@ -227,9 +225,8 @@ static void read_header(struct rw_stripe *s, struct rw_slice key)
         rw_stripe_check(s, h->from < h->to && h->to <= rw_log_end(s->source->log));
     }
     read_exactly(s, 0, p, sizeof(p));
-    h->is_file = !s->object;
-    if (!s->code && h->is_file && !memcmp(p, MAGIC, 8) &&
-        rw_load_be32(p + 8) < version_of(h, false)) {
+    h->version = rw_load_be16(p + VERSION_AT);
+    if (!s->code && !s->object && !memcmp(p, MAGIC, 8) && h->version != RW_STRIPE_VERSION) {
         s->is_outdated = true;
         s->code = RW_E_NOT_FOUND;
         return;
@@ -247,7 +244,7 @@ static void read_header(struct rw_stripe *s, struct rw_slice key)
         s->code = s->file->ops->size(s->file, &size);
     if (!s->code && !s->object)
         s->code = read_log_crc(s->source->log, h->to, &h->log_crc);
-    encode_header(&writer, h, read_notes(s, key, rw_load_be32(p + 8) == version_of(h, true)),
+    encode_header(&writer, h, read_notes(s, key, rw_load_be16(p + LAYOUT_AT) == LAYOUT_WITH_NOTES),
                   expected);
     if (!rw_stripe_check(s, memcmp(p, expected, sizeof(p)) == 0 &&
                                 size == start_of(h, RW_SECTIONS) && h->granules > 0 &&

@@ -9,19 +9,19 @@
 
 #define RW_STRIPE_SUFFIX ".search"
 
-/* A stripe without notes has the version before. Files are rebuilt when fields or levels are read
- * differently. Objects cannot be rebuilt, so their version changes only with the layout. */
-enum { RW_STRIPE_VERSION = 9, RW_STRIPE_VERSION_IN_OBJECT = 7 };
+/* It is raised when fields or levels are read differently, or stored differently. A file of another
+ * version is rebuilt. An object cannot be, and then serves only for times and words. */
+enum { RW_STRIPE_VERSION = 10 };
 
 enum rw_section {
     RW_SECTION_GRANULES,
     RW_SECTION_TIMES,
     RW_SECTION_SERIES,
     RW_SECTION_CELLS,
-    RW_SECTION_FACETS,
+    RW_SECTION_FIELDS, /* the list of columns as a text, then the facets */
     RW_SECTION_LEVELS,
     RW_SECTION_DIRECTORY, /* the ones before it are stored compressed */
-    RW_SECTION_BLOCKS,    /* never read whole: each block has its checksum in the directory */
+    RW_SECTION_BLOCKS,    /* terms, then columns. Never read whole: each part has a checksum */
     RW_SECTIONS
 };
 
@@ -32,7 +32,7 @@ struct rw_stripe_header {
     uint32_t granules;
     bool full; /* it ended at a limit, not for lack of records */
     /* Set when it is written: */
-    bool is_file;
+    uint16_t version; /* the RW_STRIPE_VERSION of its writer */
     uint32_t notes_size;
     uint32_t log_crc; /* of the last batch: tells a log that was cut and written again */
     uint32_t sizes[RW_SECTIONS], crcs[RW_SECTIONS];

@@ -186,7 +186,8 @@ static bool use_run(struct rw_sieve *s, const struct rw_kinds *kinds, struct rw_
  * totals, which come before it as a facet of the same name. */
 void rw_sieve_use_facets(struct rw_sieve *s)
 {
-    struct rw_unpack section = rw_unpack(rw_stripe_section(&s->stripe, RW_SECTION_FACETS));
+    struct rw_unpack section = rw_unpack(rw_stripe_section(&s->stripe, RW_SECTION_FIELDS));
+    rw_unpack_text(&section); /* the list of columns */
     for (bool has_counted = false; section.n > 0 && !has_counted;) {
         struct rw_facet facet = rw_facet_read(&section);
         struct rw_kinds kinds = {RW_SAME_LEVEL, .facet = facet.name};
@@ -208,7 +209,7 @@ enum rw_need rw_sieve_judge(struct rw_sieve *s, const struct rw_granule *g)
     if (g->damaged)
         return RW_READ;
     const enum rw_need need = use_cells(s, g, &s->levels, levels, rw_granule_levels(g, levels));
-    if (need != RW_READ || !s->plan->uses_labels || g->mixed)
+    if (need != RW_READ || !s->plan->uses_labels || g->mixed || s->is_foreign)
         return need;
     if (!s->series.at)
         begin_kinds(s, &s->series, rw_unpack(rw_stripe_section(&s->stripe, RW_SECTION_SERIES)));

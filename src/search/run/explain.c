@@ -3,7 +3,7 @@
 #include "base/datetime.h"
 #include "base/human.h"
 #include "base/json.h"
-#include "search/run/state.h"
+#include "search/run/columns.h"
 
 static void describe_texts(struct rw_buf *out, const struct rw_filter *f)
 {
@@ -34,6 +34,24 @@ static void describe_plan(const struct rw_run *run, struct rw_buf *out)
     rw_buf_printf(out, "\nplan:     %s\n", run->plan.was_cached ? "cached" : "new");
 }
 
+static void describe_columns(const struct rw_run *run, struct rw_buf *out)
+{
+    const struct rw_search_progress *p = &run->progress;
+    struct rw_column_name names[RW_SEARCH_COLUMNS_MAX];
+    const size_t n = rw_column_names(run->query, names);
+    const char *before = "; scanned for lack of a column: ";
+    rw_buf_printf(out, "columns:  %" PRIu64 " granules answered, %" PRIu64 " skipped",
+                  p->granules_from_columns, p->skipped_by_columns);
+    for (size_t i = 0; i < n; i++) {
+        if (!p->lacking_columns[i])
+            continue;
+        rw_buf_add_str(out, before);
+        rw_json_quote(out, names[i].name.p, (size_t)names[i].name.n);
+        before = ", ";
+    }
+    rw_buf_add_u8(out, '\n');
+}
+
 void rw_run_explain(struct rw_run *run, struct rw_buf *out)
 {
     const struct rw_search_progress *p = rw_run_progress(run);
@@ -53,6 +71,7 @@ void rw_run_explain(struct rw_run *run, struct rw_buf *out)
                   p->skipped_by_words, p->skipped_by_labels);
     rw_buf_printf(out, "counted:  %" PRIu64 " granules from the index alone\n",
                   p->granules_counted);
+    describe_columns(run, out);
     rw_buf_printf(out,
                   "scanned:  %s, %" PRIu64 " records; %" PRIu64 " granules, %" PRIu64
                   " batches from the cache\n",

@@ -34,7 +34,7 @@ static int pack_result(struct rw_task *t, const struct rw_piece *p)
     return t->packed.failed || t->record.failed ? RW_E_NOMEM : RW_OK;
 }
 
-/* Into t->packed. */
+/* Into t->piece_totals. */
 static int read_spans(struct rw_task *t, struct rw_piece *p)
 {
     const size_t end = rw_task_end_span(t, p);
@@ -50,7 +50,7 @@ static int read_spans(struct rw_task *t, struct rw_piece *p)
         rc = rw_task_scan(t, p, p->spans[t->next_span].from, p->spans[last].to, count_match);
         t->next_span = t->is_in_span ? t->next_span : last + 1;
     }
-    return rc ? rc : pack_result(t, p);
+    return rc ? rc : t->piece_totals.code;
 }
 
 /* Into t->key. False: the result is not to be cached. */
@@ -131,7 +131,11 @@ static int read_and_keep(struct rw_task *t, struct rw_piece *p)
         return stored;
     }
     t->progress.stripes_cached += (uint64_t)stored;
-    const int rc = stored ? RW_OK : read_spans(t, p);
+    int rc = RW_OK;
+    if (stored)
+        rw_totals_clear(&t->piece_totals);
+    else if ((rc = read_spans(t, p)) == RW_OK)
+        rc = pack_result(t, p);
     if (!rc)
         keep_result(t, p, stored ? NULL : store);
     return rc;
@@ -165,9 +169,15 @@ static int read_whole(struct rw_task *t, struct rw_piece *p)
         rc = has_key ? read_and_keep(t, p) : read_spans(t, p);
     if (t->is_in_span)
         return rc;
-    rw_totals_clear(&t->piece_totals);
-    if (!rc)
+    /* A task's first groups become its totals as they are, which spares building a second table. */
+    if (!rc && !cached && (!has_key || (t->piece_totals.records && !t->totals.records))) {
+        t->progress.matches += t->piece_totals.records;
+        rc = rw_task_merge(t, &t->piece_totals);
+    } else if (!rc) {
+        rw_totals_clear(&t->piece_totals);
         rc = add_result(t, p, cached ? rw_slice(cached->p, cached->n) : rw_packed(&t->packed));
+    }
+    rw_totals_clear(&t->piece_totals);
     rw_cached_release(cached);
     return rc;
 }
@@ -176,8 +186,8 @@ static int read_whole(struct rw_task *t, struct rw_piece *p)
 
 static int read_part(struct rw_task *t, struct rw_piece *p)
 {
-    const int rc = read_spans(t, p);
-    if (rc)
+    int rc = read_spans(t, p);
+    if (rc || (rc = pack_result(t, p)) != RW_OK)
         return rc;
     rw_totals_clear(&t->piece_totals);
     t->part->is_complete = !t->batches.damaged;

@@ -2,8 +2,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include "base/mem.h"
+#include "search/run/columns.h"
 #include "search/run/read_ahead.h"
-#include "search/run/state.h"
 
 enum { PAGE_IS_FULL = 1, FOLLOW_OFFSETS_PER_TURN = 100000, HIT_BYTES_PER_PACKED = 4 };
 enum { CONTEXT_BLOCKS_BYTES_MAX = 32 << 20 }; /* beyond the memory for its lines */
@@ -63,12 +63,15 @@ static void begin_span(struct rw_task *t, struct rw_span *span, size_t share)
     span->latest = RW_RANK_FIRST;
 }
 
-static int read_from_log(struct rw_task *t, struct rw_piece *p, struct rw_span *span)
+static int read_span(struct rw_task *t, struct rw_piece *p, struct rw_span *span)
 {
     const size_t share = (size_t)(t->run->ahead_bytes_per_offset * (double)(span->to - span->from));
     if (!t->is_in_span)
         begin_span(t, span, share);
-    const int rc = rw_task_scan(t, p, span->from, span->to, collect_in_order);
+    /* Compaction may have begun since the page before. */
+    const int rc = span->end_row && rw_log_is_contiguous(t->source.log) && !t->is_in_span
+                       ? rw_columns_read_rows(t, p->columns, span, collect_in_order)
+                       : rw_task_scan(t, p, span->from, span->to, collect_in_order);
     if (t->is_in_span)
         return rc;
     rw_page_settle(&t->ahead);
@@ -141,8 +144,8 @@ int rw_task_read_rows(struct rw_task *t, struct rw_piece *p)
         if (!t->is_in_span && is_in_memory(span, page->cutoff)) {
             rc = read_from_memory(t, span);
         } else {
-            t->progress.granules_read += p->stripe_to > 0 && !t->is_in_span;
-            rc = read_from_log(t, p, span);
+            t->progress.granules_read += p->stripe_to > 0 && !t->is_in_span && !span->end_row;
+            rc = read_span(t, p, span);
         }
         if (t->is_in_span)
             return rc;

@@ -1,4 +1,4 @@
-/* Private to spans.c and counts.c: one query's look at one stripe. */
+/* Private to run/: one query's look at one stripe. */
 #pragma once
 
 #include "search/index/granules.h"
@@ -29,6 +29,7 @@ struct rw_sieve {
     struct rw_stripe stripe;
     struct rw_granule_set left; /* neither ruled out nor counted */
     bool may_count;
+    bool is_foreign; /* another version has read its levels and fields, so they are not used */
     struct rw_kinds levels, series;
     struct rw_tally *cells; /* room for RW_CELLS_MAX */
 };

@@ -80,8 +80,8 @@ static double rest_of(struct rw_str text, double v)
 }
 
 /* The rest of s once `more` is added to it. */
-static double rest_with(const struct rw_sketch *s, enum rw_stat_kind kind,
-                        const struct rw_sketch *more)
+static inline double rest_with(const struct rw_sketch *s, enum rw_stat_kind kind,
+                               const struct rw_sketch *more)
 {
     if (kind == RW_STAT_MIN && s->n && s->min <= more->min)
         return s->min < more->min || s->rest < more->rest ? s->rest : more->rest;
@@ -97,7 +97,8 @@ static double rest_with(const struct rw_sketch *s, enum rw_stat_kind kind,
 
 /* ---- adding ---- */
 
-static void add_summary(struct rw_sketch *s, enum rw_stat_kind kind, const struct rw_sketch *more)
+static inline void add_summary(struct rw_sketch *s, enum rw_stat_kind kind,
+                               const struct rw_sketch *more)
 {
     if (s->n && more->priority < s->priority)
         return;
@@ -123,6 +124,14 @@ static bool add_value(struct rw_sketch *s, enum rw_stat_kind kind, struct rw_str
     add_summary(s, kind, &(struct rw_sketch){1, priority, v, v, v, .rest = rest});
     if (kind == RW_STAT_DISTINCT)
         return rw_distinct_add(&s->distinct, value, arena);
+    return (kind != RW_STAT_QUANTILE && kind != RW_STAT_HISTOGRAM) ||
+           add_to_bin(s, bin_of(v), 1, arena);
+}
+
+bool rw_sketch_add_number(struct rw_sketch *s, enum rw_stat_kind kind, double v,
+                          struct rw_arena *arena)
+{
+    add_summary(s, kind, &(struct rw_sketch){1, 0, v, v, v, .rest = 0});
     return (kind != RW_STAT_QUANTILE && kind != RW_STAT_HISTOGRAM) ||
            add_to_bin(s, bin_of(v), 1, arena);
 }

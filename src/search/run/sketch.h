@@ -19,6 +19,10 @@ struct rw_sketch {
 /* Bins lie in the arena. False: it is full. */
 bool rw_sketch_add(struct rw_sketch *s, const struct rw_query_stat *stat,
                    struct rw_search_record *r, struct rw_arena *arena);
+/* The same for a field that is a number below 2^53, and a statistic that needs neither its text nor
+ * the record's time. */
+bool rw_sketch_add_number(struct rw_sketch *s, enum rw_stat_kind kind, double v,
+                          struct rw_arena *arena);
 void rw_sketch_pack(const struct rw_sketch *s, struct rw_buf *out);
 bool rw_sketch_merge(struct rw_sketch *s, enum rw_stat_kind kind, struct rw_unpack *in,
                      struct rw_arena *arena);

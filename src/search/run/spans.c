@@ -1,12 +1,12 @@
 /*
  * Which granules of a stripe have to be read. The indexes are asked from the cheapest to the
- * dearest: time, words, counts by facet, level and labels. When the stripe turns out to be damaged
- * or gone, all it said is forgotten and its offsets are scanned.
+ * dearest: time, words, counts by facet, level and labels, columns. When the stripe turns out to be
+ * damaged or gone, all it said is forgotten and its offsets are scanned.
  */
 #include "base/mem.h"
 #include "search/index/time_tree.h"
 #include "search/pack.h"
-#include "search/run/sieve.h"
+#include "search/run/columns.h"
 
 enum { UNINDEXED_SPAN_BYTES = 32 << 10 };
 /* Fewer granules are read about as fast as a stripe's facets or level bitmaps. */
@@ -20,7 +20,7 @@ static int add_span(const struct rw_task *t, struct rw_piece *p, const struct rw
     p->spans = spans;
     spans[p->n_spans++] = (struct rw_span){
         rw_max(g->from, p->from), rw_min(g->to, p->to),
-        rw_rank_soonest(g->min_ms, g->max_ms, t->run->query->ascending), RW_RANK_LAST, NULL};
+        rw_rank_soonest(g->min_ms, g->max_ms, t->run->query->ascending), .latest = RW_RANK_LAST};
     return RW_OK;
 }
 
@@ -29,6 +29,8 @@ void rw_piece_free_spans(struct rw_piece *p)
     for (size_t i = 0; i < p->n_spans; i++)
         rw_free(p->spans[i].ahead);
     rw_piece_free_split(p);
+    rw_columns_free(p->columns);
+    p->columns = NULL;
     rw_free(p->spans);
     p->spans = NULL;
     p->n_spans = p->spans_cap = 0;
@@ -83,28 +85,67 @@ static void use_level_bitmaps(struct rw_sieve *s)
         rw_level_bitmaps_read(&s->stripe, levels, &s->task->offsets);
 }
 
-static void sift_granules(struct rw_sieve *s)
+/* Takes out of `left` what levels and labels rule out or count. True: it has met damage. */
+static bool use_counts(struct rw_sieve *s)
 {
     struct rw_search_progress *progress = &s->task->progress;
     bool met_damage = false;
-    s->left = find_candidates(s);
-    if (s->plan->uses_labels && rw_granule_set_count(&s->left) >= WORTH_A_SECTION)
-        rw_sieve_use_facets(s);
-    progress->bytes_skipped += s->stripe.header.bytes;
     for (size_t i = 0; rw_granule_set_next(&s->left, &i) && !s->stripe.code; i++) {
         const struct rw_granule g = rw_granule_read(&s->stripe, i);
-        if (g.to <= s->piece->from || g.from >= s->piece->to)
-            continue;
-        const enum rw_need need = rw_sieve_judge(s, &g);
+        const bool is_outside = g.to <= s->piece->from || g.from >= s->piece->to;
+        const enum rw_need need = is_outside ? RW_NOT_ASKED : rw_sieve_judge(s, &g);
         progress->skipped_by_labels += need == RW_SKIP;
         progress->granules_counted += need == RW_COUNT_ONLY;
-        if (need == RW_READ && !s->stripe.code) {
-            progress->bytes_skipped -= g.bytes;
-            s->stripe.code = add_span(s->task, s->piece, &g);
-        }
-        met_damage |= g.damaged;
+        if (need != RW_READ)
+            rw_granule_set_remove(&s->left, i);
+        met_damage |= g.damaged && !is_outside;
     }
-    if (s->piece->n_spans >= WORTH_A_SECTION && !met_damage && !s->stripe.object)
+    return met_damage;
+}
+
+/* Gives a span to each granule of `left` that columns neither rule out nor count. Returns how many
+ * of them have to be scanned. */
+static size_t add_spans(struct rw_sieve *s)
+{
+    struct rw_search_progress *progress = &s->task->progress;
+    struct rw_piece *p = s->piece;
+    uint32_t lacking = 0;
+    size_t to_scan = 0;
+    struct rw_columns *c = rw_columns_open(s, &s->left, &lacking);
+    for (size_t i = 0; rw_granule_set_next(&s->left, &i) && !s->stripe.code; i++) {
+        const struct rw_granule g = rw_granule_read(&s->stripe, i);
+        const enum rw_need need = c ? rw_columns_judge(c, s, i) : RW_READ;
+        const bool has_rows = need == RW_COUNT_ONLY && c->matches;
+        progress->skipped_by_columns += need == RW_SKIP;
+        progress->granules_from_columns += need == RW_COUNT_ONLY;
+        progress->bytes_skipped -= need == RW_READ ? g.bytes : 0;
+        to_scan += need == RW_READ;
+        if ((need == RW_READ || has_rows) && !s->stripe.code)
+            s->stripe.code = add_span(s->task, p, &g);
+        if (has_rows && !s->stripe.code) {
+            p->spans[p->n_spans - 1].first_row = c->first_rows[i];
+            p->spans[p->n_spans - 1].end_row = c->first_rows[i + 1];
+        }
+    }
+    for (size_t i = 0; i < RW_SEARCH_COLUMNS_MAX; i++)
+        progress->lacking_columns[i] += lacking >> i & 1 ? to_scan : 0;
+    if (c && p->n_spans > to_scan) {
+        rw_columns_end_judging(c);
+        p->columns = c;
+    } else {
+        rw_columns_free(c);
+    }
+    return to_scan;
+}
+
+static void sift_granules(struct rw_sieve *s)
+{
+    s->left = find_candidates(s);
+    if (s->plan->uses_labels && !s->is_foreign && rw_granule_set_count(&s->left) >= WORTH_A_SECTION)
+        rw_sieve_use_facets(s);
+    s->task->progress.bytes_skipped += s->stripe.header.bytes;
+    const bool met_damage = use_counts(s);
+    if (add_spans(s) >= WORTH_A_SECTION && !met_damage && !s->stripe.object)
         use_level_bitmaps(s);
 }
 
@@ -135,6 +176,9 @@ static int use_stripe(struct rw_task *t, struct rw_piece *piece,
         rw_stripe_open_cold(&s.stripe, &t->source, object);
     else
         rw_stripe_open(&s.stripe, &t->source, piece->stripe_from, piece->stripe_to);
+    s.is_foreign = s.stripe.header.version != RW_STRIPE_VERSION;
+    if (s.is_foreign)
+        s.levels.extent = RW_SAME_PARTITION;
     if (!s.stripe.code && !rw_sieve_count_word(&s))
         sift_granules(&s);
     rw_sieve_end_counting(&s);
@@ -217,6 +261,8 @@ static void forget(struct rw_task *t, struct rw_piece *p, const struct rw_search
     t->progress = *before;
     p->n_spans = p->undecoded = 0;
     p->has_stripe = p->is_plain = false;
+    rw_columns_free(p->columns);
+    p->columns = NULL;
     rw_totals_clear(&t->piece_totals);
 }
 

@@ -35,6 +35,7 @@ struct rw_span {
     int64_t from, to;
     struct rw_rank soonest, latest;
     struct rw_read_ahead *ahead; /* may be NULL */
+    uint32_t first_row, end_row; /* in its piece's columns; end_row 0: it is read from the log */
 };
 
 /* The offsets of one stripe or one cold object, or a few megabytes without an index. */
@@ -53,7 +54,8 @@ struct rw_piece {
     uint64_t undecoded_told; /* a piece may be read several times */
     struct rw_span *spans;
     size_t n_spans, spans_cap;
-    struct rw_split *split; /* NULL: one task reads it */
+    struct rw_split *split;     /* NULL: one task reads it */
+    struct rw_columns *columns; /* for its spans; may be NULL */
 };
 
 struct rw_piece_part {
@@ -93,7 +95,7 @@ enum { RW_TASK_PIECES_MAX = 32, RW_TASK_SLICE_US = 2000 };
 enum { RW_TASK_TURN_US = 20000, RW_TASK_SHORT_TURN_US = 5000 };
 
 struct rw_task {
-    struct rw_run *run; /* of which it reads only what is constant, and `stop` */
+    struct rw_run *run; /* of which it reads only what is constant or atomic */
     bool is_out;
     /* What to do: */
     enum rw_run_phase phase;
@@ -153,6 +155,7 @@ struct rw_run {
     struct rw_search_plan plan;
     int64_t started_ms, started_us;
     atomic_bool stop;
+    atomic_size_t column_bytes; /* that its pieces hold */
     struct rw_rank cursor; /* earlier pages had the rows up to here; constant while tasks are out */
     double ahead_bytes_per_offset; /* constant too: each span has its share of the memory */
 

@@ -36,6 +36,12 @@ struct rw_task *rw_sum_next_task(struct rw_run *run)
 
 int rw_task_merge(struct rw_task *t, struct rw_totals *other)
 {
+    if (rw_totals_bytes(&t->totals) == 0 && !t->totals.records && !t->totals.code) {
+        const struct rw_totals empty = t->totals;
+        t->totals = *other;
+        *other = empty;
+        return t->totals.code;
+    }
     rw_buf_clear(&t->packed);
     rw_totals_pack(other, &t->packed);
     rw_totals_clear(other);

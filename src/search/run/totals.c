@@ -3,18 +3,11 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include "base/assert.h"
 #include "base/hash.h"
 #include "search/plan.h"
-#include "search/run/sketch.h"
 #include "search/elements.h"
 #include "search/run/having.h"
-
-struct rw_total {
-    struct rw_total *next;
-    struct rw_slice key;
-    uint64_t records, bytes;
-    struct rw_sketch sketches[]; /* one for each statistic of a field */
-};
 
 void rw_totals_init(struct rw_totals *t, const struct rw_query *q, size_t memory_max, uint64_t seed)
 {
@@ -123,6 +116,14 @@ void rw_totals_add(struct rw_totals *t, struct rw_search_record *r, uint64_t rec
         if (stat->kind > RW_STAT_RATE && !rw_sketch_add(&total->sketches[n++], stat, r, &t->arena))
             t->code = RW_E_TOO_BIG;
     }
+}
+
+struct rw_total *rw_totals_find(struct rw_totals *t, int64_t ms, const struct rw_str *values)
+{
+    begin_key(t, ms);
+    for (size_t i = 0; i < t->query->n_by; i++)
+        rw_pack_text(&t->key, values[i]);
+    return count_in(t, rw_packed(&t->key), 0, 0);
 }
 
 void rw_totals_pack(const struct rw_totals *t, struct rw_buf *out)
@@ -301,6 +302,35 @@ static void sort_first(struct sortable *all, size_t n_all, size_t n)
     qsort(all, kept, sizeof(*all), in_result_order);
 }
 
+static bool is_largest_count_first(const struct rw_query *q)
+{
+    for (size_t i = 0; i < q->n_stats; i++)
+        if (rw_str_eq(q->stats[i].name, q->sort))
+            return q->stats[i].kind == RW_STAT_COUNT && !q->ascending;
+    for (size_t i = 0; i < q->n_by; i++)
+        if (rw_str_eq(q->by[i], q->sort))
+            return false;
+    return q->sort.n > 0 ? rw_str_is(q->sort, "count") && !q->ascending : !q->step_ms;
+}
+
+/* Groups with fewer records are not among the first n, so that `top 10` need not unpack the many
+ * rare values. *ret_left: how many groups have so many. */
+static uint64_t fewest_records(const struct rw_totals *t, size_t n, size_t *ret_left)
+{
+    size_t with_count[256] = {0}, left = 0;
+    uint64_t fewest = RW_COUNT(with_count);
+    *ret_left = t->map.n;
+    if (n == t->map.n || t->query->having || !is_largest_count_first(t->query))
+        return 0;
+    for (const struct rw_total *total = t->first; total; total = total->next)
+        with_count[total->records < fewest ? total->records : fewest - 1]++;
+    do
+        left += with_count[--fewest];
+    while (left < n);
+    *ret_left = left;
+    return fewest;
+}
+
 int rw_totals_finish(struct rw_totals *t, int64_t now_ms, struct rw_search_group **ret_groups,
                      size_t *ret_n)
 {
@@ -315,13 +345,14 @@ int rw_totals_finish(struct rw_totals *t, int64_t now_ms, struct rw_search_group
     if (t->code)
         return t->code;
     t->arena.limit = 0; /* what follows is in proportion to what the limit let in */
-    size_t n_all = t->map.n, n = (uint64_t)q->limit < t->map.n ? (size_t)q->limit : t->map.n;
-    struct sortable *all = rw_arena_array(&t->arena, t->map.n + 1, sizeof(*all)), *s = all;
+    size_t n_all, n = (uint64_t)q->limit < t->map.n ? (size_t)q->limit : t->map.n;
+    const uint64_t fewest = fewest_records(t, n, &n_all);
+    struct sortable *all = rw_arena_array(&t->arena, n_all + 1, sizeof(*all)), *s = all;
     struct rw_search_group *groups = rw_arena_array(&t->arena, n + 1, sizeof(*groups));
     if (!all || !groups)
         return RW_E_NOMEM;
     for (const struct rw_total *total = t->first; total; total = total->next)
-        if (!unpack_group(t, total, seconds, s++))
+        if (total->records >= fewest && !unpack_group(t, total, seconds, s++))
             return RW_E_NOMEM;
     const int rc = q->having ? keep_passing(q, all, &n_all) : RW_OK;
     if (rc)

@@ -4,6 +4,8 @@ test('search language', executable('test_language', 'test_language.c', 'rig.c',
   dependencies: [search, sim, os_files, dep_cmocka]), timeout: 300)
 test('search index', executable('test_index', 'test_index.c', 'rig.c',
   dependencies: [search, sim, os_files, dep_cmocka]), timeout: 300)
+test('search columns', executable('test_columns', 'test_columns.c', 'rig.c',
+  dependencies: [search, sim, os_files, dep_cmocka]), timeout: 300)
 test('search shape', executable('test_shape', 'test_shape.c', dependencies: [search, dep_cmocka]))
 test('search in cold storage', executable('test_cold', 'test_cold.c', 'rig.c',
   dependencies: [search, sim, os_files, dep_cmocka]), args: files('../../compat/objects/version-1'), timeout: 300)

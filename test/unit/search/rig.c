@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include "base/assert.h"
 #include "base/list.h"
+#include "search/elements.h"
 #include "search/match.h"
 
 enum { TASKS = 3, TASKS_MAX = 32 };
@@ -29,6 +30,7 @@ void search_rig_close(struct search_rig *r)
     rw_cache_free(r->source.cache);
     rw_builder_deinit(&r->batch);
     rw_buf_deinit(&r->answer);
+    rw_buf_deinit(&r->explanation);
     rw_cold_rows_unref(r->rows);
     for (size_t i = 0; i < r->n_objects; i++)
         rw_buf_deinit(&r->objects[i]);
@@ -183,7 +185,25 @@ static bool execute(struct search_rig *r, struct rw_task *task)
     return !f;
 }
 
-static void drive(struct search_rig *r, struct rw_run *run)
+static void show_row(struct search_rig *r, const struct rw_query *q,
+                     const struct rw_search_row *row)
+{
+    struct rw_search_record record;
+    rw_buf_printf(&r->answer, "%" PRId64 " ", row->raw.offset);
+    if (!r->shows_values)
+        return;
+    rw_search_record_init(&record);
+    rw_search_record_set(&record, row->topic, row->partition, &row->raw);
+    rw_buf_printf(&r->answer, "%" PRId64 " %d ", rw_search_record_time_ns(&record),
+                  rw_search_record_level(&record));
+    for (size_t i = 0; i < q->n_fields; i++) {
+        const struct rw_str value = rw_elements_get(&record, q->fields[i]);
+        rw_buf_printf(&r->answer, "%.*s ", value.p ? value.n : 6, value.p ? value.p : "(none)");
+    }
+    rw_search_record_deinit(&record);
+}
+
+static void drive(struct search_rig *r, const struct rw_query *q, struct rw_run *run)
 {
     struct rw_task *out[TASKS_MAX];
     const struct rw_search_row *rows;
@@ -203,7 +223,15 @@ static void drive(struct search_rig *r, struct rw_run *run)
         *chosen = out[--n_out];
         for (; rw_run_take_rows(run, &rows, &n); rw_run_release_rows(run))
             for (size_t i = 0; i < n; i++)
-                rw_buf_printf(&r->answer, "%" PRId64 " ", rows[i].raw.offset);
+                show_row(r, q, &rows[i]);
+    }
+}
+
+static void ask_for_labels(struct rw_filter *f)
+{
+    for (; f; f = f->next) {
+        f->label = f->field.n > 0 && f->kind != RW_FILTER_COMPARE;
+        ask_for_labels(f->child);
     }
 }
 
@@ -219,17 +247,29 @@ int search_rig_search(struct search_rig *r, struct rw_str query)
     r->gets = r->rounds = r->most_tasks = 0;
     r->has_caught_up = false;
     int rc = rw_query_parse(query, 0, &q, NULL);
+    if (!rc && r->asks_for_labels) {
+        ask_for_labels(q->filter);
+        q->by_labels = true;
+    }
     if (rc || (rc = rw_run_new(q, &r->run, &run, NULL)) != RW_OK)
         return rc;
     if (rw_run_wants(run, &p))
         rw_run_add_partition(run, &p);
+    q->only_fields = q->n_fields > 0;
     rw_run_begin(run);
-    drive(r, run);
+    drive(r, q, run);
     for (const struct rw_search_group *g = rw_run_groups(run, &n); n > 0; g++, n--) {
         for (size_t i = 0; i < q->n_by; i++)
             rw_buf_printf(&r->answer, "%.*s,", g->values[i].n, g->values[i].p);
         rw_buf_printf(&r->answer, "%" PRIu64 " ", g->count);
+        if (r->shows_values)
+            rw_buf_printf(&r->answer, "%" PRId64 " %" PRIu64 " ", g->time_ms, g->bytes);
+        for (size_t i = 0; r->shows_values && i < q->n_stats; i++)
+            rw_buf_printf(&r->answer, "%.17g %s ", g->stats[i], g->digits[i].p);
     }
+    rw_buf_clear(&r->explanation);
+    if (r->shows_values)
+        rw_run_explain(run, &r->explanation);
     r->progress = *rw_run_progress(run);
     rc = rw_run_error(run) ? rw_run_error(run)->code : RW_OK;
     rw_run_free(run);

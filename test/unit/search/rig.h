@@ -13,6 +13,7 @@ struct search_rig {
     size_t index_helpers; /* threads beside the first that a round of indexing may take */
     size_t index_rounds;  /* so far */
     struct rw_run_args run;
+    bool asks_for_labels; /* names in a query are those of labels, as in LogQL */
     struct rw_builder batch;
     /* Its bucket. */
     struct rw_cold_view cold;
@@ -32,7 +33,8 @@ struct search_rig {
     uint64_t order; /* seed of the order in which tasks end */
     /* Of the last search. The answer is "OFFSET " for each row, "VALUE,...COUNT " for each group.
      */
-    struct rw_buf answer;
+    struct rw_buf answer, explanation;
+    bool shows_values; /* the answer also has rows' times, levels and fields, and all of a group */
     struct rw_search_progress progress;
     size_t most_tasks; /* that were out at a time */
 };

@@ -285,6 +285,16 @@ static void the_index_of_a_frozen_object_is_used(void **state)
     assert_string_equal(answer("needle"), "123 ");
     assert_int_equal(rig.progress.granules_read, 1);
     assert_int_equal(rig.progress.stripes_damaged, 0);
+    answer("* | count");
+    assert_int_equal(rig.progress.granules_read, 0);
+    /* Its levels, labels and fields are those of an older parser. */
+    const uint64_t records = rig.progress.matches;
+    static const char *const derived[] = {"| count by level", "| count by service_name",
+                                          "-level:fatal | count"};
+    for (size_t i = 0; i < RW_COUNT(derived); i++) {
+        answer(derived[i]);
+        assert_int_equal(rig.progress.records_scanned, records);
+    }
     close_rig(state);
 }
 

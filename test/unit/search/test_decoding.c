@@ -130,7 +130,7 @@ static void a_split_stripe_is_decoded_and_cached(void **state)
     assert_int_equal(build_index(), RW_OK);
     search_rig_make_long(&rig, 8);
     for (uint64_t cached = 0; cached < 2; cached++) {
-        assert_int_equal(search_rig_search(&rig, rw_str("| stats sum(amount)")), RW_OK);
+        assert_int_equal(search_rig_search(&rig, rw_str("-absent | stats sum(amount)")), RW_OK);
         assert_int_equal(rig.progress.stripes_cached, cached);
         assert_true(cached || rig.most_tasks > 1);
     }

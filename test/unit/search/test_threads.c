@@ -17,7 +17,7 @@ enum { LINES = 1500, MANY = 16 };
 static struct search_rig rig;
 
 static const char *const queries[] = {
-    "took:>10 | count by user",
+    "took:>10 -absent | count by user", /* a word has no column, so this one scans */
     "took:>10 | count",
     "| stats by (user) sum(took) as s, quantile(0.5, took), count_uniq(id) | sort by s | limit 9",
     "| count by _time:1s, level",
