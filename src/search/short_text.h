@@ -33,6 +33,15 @@ static inline struct rw_short_text rw_short_text(struct rw_str text)
                                   rw_four_bytes_of_each(last, last - step)};
 }
 
+/* Of a text and its rw_short_text(), and another. Unlike rw_short_text_eq(), it has no loop whose
+ * length could be mispredicted. */
+static inline bool rw_short_text_is(struct rw_str a, struct rw_short_text key, struct rw_str b)
+{
+    const struct rw_short_text other = rw_short_text(b);
+    return a.n == b.n && key.head == other.head && key.tail == other.tail &&
+           (a.n <= RW_SHORT_TEXT_MAX || memcmp(a.p, b.p, (size_t)a.n) == 0);
+}
+
 static inline bool rw_short_text_eq(struct rw_str a, struct rw_str b)
 {
     if (a.n != b.n || a.n > RW_SHORT_TEXT_MAX)

@@ -167,7 +167,7 @@ def _():
         with open(os.path.join(b.data, "logs-0", "0" * 20 + ".log"), "r+b") as f:
             f.seek(100)
             f.write(b"rot")
-        assert "logs-0 is corrupt at offset 0" in refusal(b, "id:* | count")
+        assert "logs-0 is corrupt at offset 0" in refusal(b, "-absent id:* | count")
         with connect(b, "topic:slow ~`(a+)+$` | count", progress=1) as answer:
             same("progress", json.loads(answer.readline())["type"])
         patiently(lambda: b.sample("rollway_search_running") == 0, "cancelled")

@@ -54,10 +54,10 @@ def is_by_index(b, query):
     return end["records_scanned"] < N * 0.7
 
 
-def version_of(path):
+def layout_of(path):
     try:
         with open(path, "rb") as f:
-            return struct.unpack(">8xI", f.read(12))[0]
+            return struct.unpack(">10xH", f.read(12))[0]
     except FileNotFoundError:  # merged into another
         return None
 
@@ -153,7 +153,7 @@ def _():
         restart_and_load(b)
         same((LARGE, 0), outcome(b, "price:>100", topic="orders"))
         same((0, 0), outcome(b, "amount:>100", topic="orders"))
-        patiently(lambda: set(map(version_of, stripes(b, "logs-0"))) == {8}, "text has notes")
+        patiently(lambda: set(map(layout_of, stripes(b, "logs-0"))) == {6}, "text has notes")
 
 
 @scenario("auto judges decoded records; keys need their subject; a batch is decoded in parts")

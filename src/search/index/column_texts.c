@@ -6,7 +6,7 @@
 #include "search/index/hash.h"
 #include "search/short_text.h"
 
-enum { FIRST_SLOT_BITS = 4 };
+enum { FIRST_SLOT_BITS = 6, SPARSE_SLOT_BITS = 11 };
 
 struct rw_column_text_slot {
     uint32_t at; /* of the text's bytes in `packed`; 0: the slot is free */
@@ -30,17 +30,27 @@ static struct rw_str text_of(const struct rw_column_texts *t, struct rw_column_t
 }
 
 /* The slot that has the text, or the free one for it. */
-static struct rw_column_text_slot *find_slot(const struct rw_column_texts *t, uint64_t seed,
-                                             struct rw_str text)
+static inline struct rw_column_text_slot *find_slot(const struct rw_column_texts *t, uint64_t seed,
+                                                    struct rw_str text)
 {
     const size_t mask = ((size_t)1 << t->slot_bits) - 1;
-    size_t i = rw_index_hash(seed, text) >> (64 - t->slot_bits);
-    while (t->slots[i].at && !rw_short_text_eq(text_of(t, t->slots[i]), text))
+    const struct rw_short_text key = rw_short_text(text);
+    const uint64_t hash = text.n <= RW_SHORT_TEXT_MAX ? rw_index_mix(seed, key.head, key.tail)
+                                                      : rw_index_hash(seed, text);
+    size_t i = hash >> (64 - t->slot_bits);
+    while (t->slots[i].at && !rw_short_text_is(text, key, text_of(t, t->slots[i])))
         i = (i + 1) & mask;
     return &t->slots[i];
 }
 
-static bool grow(struct rw_column_texts *t, uint64_t seed)
+/* A small table is kept sparse, because each collision is a mispredicted branch. */
+static bool is_crowded(const struct rw_column_texts *t)
+{
+    const size_t quarter = (size_t)1 << t->slot_bits >> 2;
+    return t->n >= (t->slot_bits < SPARSE_SLOT_BITS ? quarter / 2 : 3 * quarter);
+}
+
+static __attribute__((noinline)) bool grow(struct rw_column_texts *t, uint64_t seed)
 {
     struct rw_column_texts grown = *t;
     grown.slot_bits = t->slots ? t->slot_bits + 1 : FIRST_SLOT_BITS;
@@ -57,7 +67,7 @@ static bool grow(struct rw_column_texts *t, uint64_t seed)
 
 uint32_t rw_column_texts_add(struct rw_column_texts *t, uint64_t seed, struct rw_str text)
 {
-    if ((!t->slots || 4 * t->n >= (size_t)3 << t->slot_bits) && !grow(t, seed)) {
+    if ((!t->slots || is_crowded(t)) && !grow(t, seed)) {
         t->packed.failed = true;
         return 0;
     }

@@ -33,6 +33,7 @@ struct column {
 
 struct field {
     struct rw_str name;
+    struct rw_short_text key;
     struct column *column; /* NULL: it has none */
     bool may_get_column;
     unsigned seen;     /* RW_SEEN_AS_... */
@@ -119,6 +120,7 @@ static struct field *add_field(struct rw_columns_writer *w, struct rw_str name)
     if (!f)
         return NULL;
     f->name = (struct rw_str){memcpy(f->name_bytes, name.p, (size_t)name.n), name.n};
+    f->key = rw_short_text(name);
     f->may_get_column = may_have_column(name);
     w->fields[w->n_fields++] = f;
     return f;
@@ -210,7 +212,8 @@ static bool has_name(const void *field, const void *name)
 }
 
 /* NULL: it is not listed. */
-static struct field *find_field(struct rw_columns_writer *w, struct rw_str name)
+static __attribute__((noinline)) struct field *find_field(struct rw_columns_writer *w,
+                                                          struct rw_str name)
 {
     const uint64_t hash = rw_index_hash(w->seed, name) >> 32;
     struct field *f = rw_map_get(&w->by_name, hash, has_name, &name);
@@ -236,11 +239,13 @@ static int64_t datum_of(struct column *c, uint64_t seed, struct rw_str value)
     return rw_datum(rw_column_texts_add(&c->texts, seed, value), RW_DATUM_TEXT);
 }
 
-static void add_value(struct rw_columns_writer *w, size_t position,
-                      const struct rw_search_field *listed, bool may_begin_column)
+static inline __attribute__((always_inline)) void add_value(struct rw_columns_writer *w,
+                                                            size_t position,
+                                                            const struct rw_search_field *listed,
+                                                            bool may_begin_column)
 {
     struct field **recent = &w->by_position[position % RW_COUNT(w->by_position)];
-    if (!*recent || !rw_short_text_eq((*recent)->name, listed->name))
+    if (!*recent || !rw_short_text_is((*recent)->name, (*recent)->key, listed->name))
         *recent = find_field(w, listed->name);
     struct field *f = *recent;
     if (!f || f->seen_until > w->rows)
