@@ -106,9 +106,12 @@ def _():
         write(b, "logs", [f"{i % 50}|{line}" for i, line in enumerate(lines(8000))], "-K|")
         wait_for_index(b)
         same(8000, count(b, "request"))
+        assert "columns:  0 granules" not in search(b, "| stats count(took)")[1]["explain"]
         b.configure("logs", cleanup_policy="compact", max_compaction_lag_ms=50)
         patiently(lambda: count(b, "request") == 50, "compacted")
         same((5, 0, 1), (count(b, "level:error"), count(b, "r5x"), count(b, "r7999x")))
+        same([50], list(search(b, "| stats count(took)")[0][0]["stats"].values()))
+        same(50, len(search(b, "took:>=0 | fields took")[0]))
         b.create("txn-logs")
         p = Producer(c, "p")
         p.init()

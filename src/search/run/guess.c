@@ -11,7 +11,7 @@ static void want_spans(struct rw_task *t, const struct rw_piece *p, size_t first
 {
     for (size_t i = first;
          i < rw_task_end_span(t, p) && i - first < n && rw_fetched_has_room(&t->fetched); i++)
-        if (!rw_rank_before(t->page.cutoff, p->spans[i].soonest))
+        if (!p->spans[i].end_row && !rw_rank_before(t->page.cutoff, p->spans[i].soonest))
             rw_fetched_want_blocks(&t->source, p->spans[i].from, p->spans[i].to);
 }
 

@@ -114,7 +114,8 @@ static inline void add_summary(struct rw_sketch *s, enum rw_stat_kind kind,
 static bool add_value(struct rw_sketch *s, enum rw_stat_kind kind, struct rw_str value,
                       const struct rw_search_record *r, struct rw_arena *arena)
 {
-    const double v = kind < RW_STAT_VALUES ? rw_text_quantity(value) : 0;
+    /* Adding 0 turns -0 into 0. Else the minimum of the two would depend on their order. */
+    const double v = kind < RW_STAT_VALUES ? rw_text_quantity(value) + 0.0 : 0;
     if (value.n <= 0 || isnan(v))
         return true;
     const int64_t priority = kind == RW_STAT_LAST    ? rw_search_record_time_ns(r)

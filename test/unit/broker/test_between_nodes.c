@@ -44,7 +44,9 @@ static void numbers_of_a_search_stay(void **state)
              AT(records_scanned), AT(bytes_scanned), AT(bytes_skipped), AT(matches), AT(stripes),
              AT(stripes_outside), AT(stripes_cached), AT(stripes_damaged), AT(granules_read),
              AT(granules_cached), AT(granules_counted), AT(skipped_by_time), AT(skipped_by_words),
-             AT(skipped_by_labels), AT(work_us), AT(elapsed_us));
+             AT(skipped_by_labels), AT(work_us), AT(elapsed_us), AT(records_held_back),
+             AT(records_undecoded), AT(granules_from_columns), AT(skipped_by_columns),
+             AT(lacking_columns));
 }
 
 static int travel(const struct rw_query *q)
@@ -55,6 +57,7 @@ static int travel(const struct rw_query *q)
     struct rw_unpack in = rw_unpack(rw_packed(&packed));
     (void)rw_query_unpack_origin(&in);
     const int rc = rw_query_unpack_members(&in, again);
+    assert_true(rc || (again->only_fields == q->only_fields && !again->filter->ignore_case));
     rw_query_free(again);
     rw_buf_deinit(&packed);
     return rc;
@@ -66,6 +69,8 @@ static void an_unknown_number_is_refused(void **state)
     struct rw_err err;
     (void)state;
     assert_int_equal(rw_query_parse(RW_STR_LIT("word | stats avg(took)"), 0, &q, &err), RW_OK);
+    assert_int_equal(travel(q), RW_OK);
+    q->only_fields = true;
     assert_int_equal(travel(q), RW_OK);
     struct rw_filter *word = q->filter->child;
     const struct rw_filter known = *word;
