@@ -143,7 +143,7 @@ class World:
         wanted = collections.defaultdict(list)
         for r in matches:
             wanted[r.get("host"), r.get("status")].append(int(r.get("took") or -1))
-        same({by: [len(took), max(took) if max(took) >= 0 else None] for by, took in wanted.items()},
+        same({by: [len(ms), max(ms) if max(ms) >= 0 else None] for by, ms in wanted.items()},
              {tuple(g["by"].values()): list(g["stats"].values()) for g in self.ask(query)}, query)
         query = f"{text} | fields status, took"
         same([(r.place, r.get("level"), r.get("status"), r.get("took"))
