@@ -106,9 +106,12 @@ def _():
         write(b, "logs", [f"{i % 50}|{line}" for i, line in enumerate(lines(8000))], "-K|")
         wait_for_index(b)
         same(8000, count(b, "request"))
+        assert "columns:  0 granules" not in search(b, "| stats count(took)")[1]["explain"]
         b.configure("logs", cleanup_policy="compact", max_compaction_lag_ms=50)
         patiently(lambda: count(b, "request") == 50, "compacted")
         same((5, 0, 1), (count(b, "level:error"), count(b, "r5x"), count(b, "r7999x")))
+        same([50], list(search(b, "| stats count(took)")[0][0]["stats"].values()))
+        same(50, len(search(b, "took:>=0 | fields took")[0]))
         b.create("txn-logs")
         p = Producer(c, "p")
         p.init()
@@ -167,7 +170,7 @@ def _():
         with open(os.path.join(b.data, "logs-0", "0" * 20 + ".log"), "r+b") as f:
             f.seek(100)
             f.write(b"rot")
-        assert "logs-0 is corrupt at offset 0" in refusal(b, "id:* | count")
+        assert "logs-0 is corrupt at offset 0" in refusal(b, "-absent id:* | count")
         with connect(b, "topic:slow ~`(a+)+$` | count", progress=1) as answer:
             same("progress", json.loads(answer.readline())["type"])
         patiently(lambda: b.sample("rollway_search_running") == 0, "cancelled")
