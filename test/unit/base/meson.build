@@ -1,5 +1,5 @@
 foreach name : ['account', 'address', 'arena', 'backoff', 'base64', 'buf', 'code', 'crc32c', 'datetime', 'diag', 'hash', 'human', 'json', 'json_scan', 'levels', 'map', 'timers',
-                'murmur2', 'properties', 'same', 'typed_time', 'units', 'utf8', 'encoding', 'varint']
+                'lookup', 'murmur2', 'properties', 'same', 'typed_time', 'units', 'utf8', 'encoding', 'varint']
   exe = executable('test_base_' + name, 'test_' + name + '.c', include_directories: inc,
                    dependencies: [base, dep_cmocka])
   test('base/' + name, exe)
