@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "batch/batch.h"
+#include "client/produce_rows.h"
 #include "wire/error.h"
 
 enum {
@@ -108,25 +109,15 @@ static void complete_batch(struct rw_batch_writer *w, const struct batch *b,
     }
 }
 
-static const struct rw_produce_response_partition *find_row(const struct rw_produce_response *m,
-                                                            const struct rw_write_partition *p)
-{
-    for (int32_t i = 0; i < m->n_responses; i++) {
-        const struct rw_produce_response_topic *t = &m->responses[i];
-        for (int32_t k = 0; k < t->n_partition_responses; k++)
-            if (t->partition_responses[k].index == p->index && rw_uuid_eq(t->topic_id, p->topic_id))
-                return &t->partition_responses[k];
-    }
-    return NULL;
-}
-
 static int complete_request(struct rw_batch_writer *w, struct leader *l,
                             const struct rw_produce_response *m, const struct batch *last)
 {
+    struct rw_produce_cursor at = {0};
     l->throttle_ms = m->throttle_time_ms;
     for (bool is_last = false; !is_last;) {
         const struct batch *b = RW_CONTAINER(l->in_flight.next, struct batch, link);
-        const struct rw_produce_response_partition *row = find_row(m, b->partition);
+        const struct rw_produce_response_partition *row =
+            rw_produce_find_row(m, &at, RW_STR_NULL, b->partition->topic_id, b->partition->index);
         if (!row)
             return rw_client_fail(&l->err, RW_E_BROKER, "a Produce response omits a partition");
         complete_batch(w, b, row);

@@ -1,6 +1,8 @@
 /* The consumer protocol, and the strategies that divide partitions. */
 #include "client/balance.h"
 
+#include "base/lookup.h"
+
 /* Not 0: a cooperative librdkafka leader crashes on a subscription without owned partitions. */
 #define VERSION     1
 #define VERSION_MAX 3 /* later versions only append fields */
@@ -106,18 +108,26 @@ struct balance {
     const struct rw_consumer_protocol_subscription *members;
     int n_members;
     struct rw_positions *partitions;
-    int *load;        /* by member: how many partitions it has */
-    int *subscribers; /* of the topic in hand */
+    struct rw_lookup *subscribed; /* by member: its topics */
+    int *load;                    /* by member: how many partitions it has */
+    int *subscribers;             /* of the topic in hand */
     int n_subscribers;
     bool moved;
 };
 
-static bool subscribes(const struct rw_consumer_protocol_subscription *s, struct rw_str topic)
+static struct rw_lookup_key name_at(const void *names, size_t i)
 {
-    for (int32_t i = 0; i < s->n_topics; i++)
-        if (rw_str_eq(s->topics[i], topic))
-            return true;
-    return false;
+    return (struct rw_lookup_key){.name = ((const struct rw_str *)names)[i]};
+}
+
+static bool subscribes(const struct balance *b, int member, const char *topic)
+{
+    const struct rw_consumer_protocol_subscription *s = &b->members[member];
+    const struct rw_lookup_items all = {s->topics, s->n_topics > 0 ? (size_t)s->n_topics : 0,
+                                        name_at};
+    rw_lookup_extend(&b->subscribed[member], all);
+    return rw_lookup_find(&b->subscribed[member], all,
+                          (struct rw_lookup_key){.name = rw_str(topic)}) < all.n;
 }
 
 static void for_each_topic(struct balance *b,
@@ -127,7 +137,7 @@ static void for_each_topic(struct balance *b,
         n = rw_positions_of_topic(b->partitions, i);
         b->n_subscribers = 0;
         for (int m = 0; m < b->n_members; m++)
-            if (subscribes(&b->members[m], rw_str(b->partitions->v[i].topic)))
+            if (subscribes(b, m, b->partitions->v[i].topic))
                 b->subscribers[b->n_subscribers++] = m;
         if (b->n_subscribers > 0)
             divide(b, &b->partitions->v[i], n);
@@ -195,7 +205,7 @@ static void for_each_claim(struct balance *b,
 
 static void keep_claim(struct balance *b, struct rw_position *p, int member)
 {
-    if (subscribes(&b->members[member], rw_str(p->topic)))
+    if (subscribes(b, member, p->topic))
         give_partition(b, p, member);
 }
 
@@ -208,24 +218,31 @@ static void withhold_moved(struct balance *b, struct rw_position *p, int member)
         p->member = -1;
 }
 
+static void give_stickily(struct balance *b)
+{
+    for_each_claim(b, keep_claim);
+    for_each_topic(b, give_unowned);
+    while (b->moved) {
+        b->moved = false;
+        for_each_topic(b, even_out);
+    }
+    for_each_claim(b, withhold_moved);
+}
+
 int rw_balance(struct rw_str strategy, const struct rw_consumer_protocol_subscription *members,
                int n_members, struct rw_arena *arena, struct rw_positions *partitions)
 {
     struct balance b = {.members = members, .n_members = n_members, .partitions = partitions};
     b.load = rw_arena_array(arena, (size_t)n_members + 1, sizeof(*b.load));
     b.subscribers = rw_arena_array(arena, (size_t)n_members + 1, sizeof(*b.subscribers));
-    if (!b.load || !b.subscribers)
+    b.subscribed = rw_arena_array(arena, (size_t)n_members + 1, sizeof(*b.subscribed));
+    if (!b.load || !b.subscribers || !b.subscribed)
         return RW_E_NOMEM;
-    if (!rw_str_is(strategy, "cooperative-sticky")) {
+    if (rw_str_is(strategy, "cooperative-sticky"))
+        give_stickily(&b);
+    else
         for_each_topic(&b, rw_str_is(strategy, "range") ? give_ranges : give_unowned);
-        return RW_OK;
-    }
-    for_each_claim(&b, keep_claim);
-    for_each_topic(&b, give_unowned);
-    while (b.moved) {
-        b.moved = false;
-        for_each_topic(&b, even_out);
-    }
-    for_each_claim(&b, withhold_moved);
+    for (int m = 0; m < n_members; m++)
+        rw_lookup_deinit(&b.subscribed[m]);
     return RW_OK;
 }

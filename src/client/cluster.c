@@ -13,6 +13,8 @@
 #include <strings.h>
 #include "base/assert.h"
 #include "base/backoff.h"
+#include "base/list.h"
+#include "base/lookup.h"
 #include "base/mem.h"
 #include "wire/error.h"
 
@@ -22,6 +24,17 @@
 #define NEW_TOPIC_TRIES 40
 #define CALL_TRIES      5
 #define METADATA_MEMORY (256u << 20)
+
+struct cluster {
+    struct rw_cluster pub; /* first: they are freed together */
+    size_t topics_cap;
+    struct rw_lookup topics_by_name;
+};
+
+static struct cluster *private_of(struct rw_cluster *c)
+{
+    return RW_CONTAINER(c, struct cluster, pub);
+}
 
 void rw_cluster_options_init(struct rw_cluster_options *o)
 {
@@ -86,7 +99,7 @@ int rw_cluster_backoff(struct rw_cluster *c, int attempt)
 int rw_cluster_new(const struct rw_env *env, struct rw_dialer *dialer,
                    const struct rw_cluster_options *options, struct rw_cluster **ret_cluster)
 {
-    struct rw_cluster *c = rw_zalloc(sizeof(*c));
+    struct rw_cluster *c = rw_zalloc(sizeof(struct cluster));
     if (!c)
         return RW_E_NOMEM;
     *c = (struct rw_cluster){.env = env,
@@ -121,6 +134,7 @@ void rw_cluster_free(struct rw_cluster *c)
     for (int i = 0; i < c->n_topics; i++)
         topic_free(c->topics[i]);
     rw_free(c->topics);
+    rw_lookup_deinit(&private_of(c)->topics_by_name);
     rw_free(c->nodes);
     rw_free((void *)(uintptr_t)c->options.brokers);
     rw_free((void *)(uintptr_t)c->options.client_id);
@@ -135,12 +149,26 @@ struct rw_node *rw_cluster_node(struct rw_cluster *c, int32_t id)
     return NULL;
 }
 
+static struct rw_lookup_key topic_name_at(const void *topics, size_t i)
+{
+    return (struct rw_lookup_key){.name = rw_str(((struct rw_topic *const *)topics)[i]->name)};
+}
+
+static struct rw_lookup_items topics_of(const struct rw_cluster *c)
+{
+    return (struct rw_lookup_items){c->topics, (size_t)c->n_topics, topic_name_at};
+}
+
+static struct rw_topic *find_topic(struct rw_cluster *c, struct rw_str name)
+{
+    const size_t i = rw_lookup_find(&private_of(c)->topics_by_name, topics_of(c),
+                                    (struct rw_lookup_key){.name = name});
+    return i < (size_t)c->n_topics ? c->topics[i] : NULL;
+}
+
 struct rw_topic *rw_cluster_topic(struct rw_cluster *c, const char *name)
 {
-    for (int i = 0; i < c->n_topics; i++)
-        if (strcmp(c->topics[i]->name, name) == 0)
-            return c->topics[i];
-    return NULL;
+    return find_topic(c, rw_str(name));
 }
 
 void rw_cluster_drop(struct rw_cluster *c, struct rw_client_conn *conn)
@@ -460,13 +488,10 @@ static int take_topic(struct rw_cluster *c, const struct rw_metadata_response_to
 {
     if (m->name.n < 0)
         return RW_OK;
-    struct rw_topic *t = NULL;
-    for (int i = 0; i < c->n_topics && !t; i++)
-        if (rw_str_is(m->name, c->topics[i]->name))
-            t = c->topics[i];
+    struct rw_topic *t = find_topic(c, m->name);
     if (!t) {
-        struct rw_topic **topics =
-            rw_realloc_array(c->topics, (size_t)c->n_topics + 1, sizeof(*topics));
+        struct rw_topic **topics = rw_array_grow(c->topics, (size_t)c->n_topics,
+                                                 &private_of(c)->topics_cap, sizeof(*topics));
         if (!topics)
             return RW_E_NOMEM;
         c->topics = topics;
@@ -481,6 +506,7 @@ static int take_topic(struct rw_cluster *c, const struct rw_metadata_response_to
         }
         memcpy(t->name, m->name.p, (size_t)m->name.n);
         c->topics[c->n_topics++] = t;
+        rw_lookup_extend(&private_of(c)->topics_by_name, topics_of(c));
     }
     t->error = m->error_code;
     t->internal = m->is_internal;

@@ -21,6 +21,7 @@ struct rw_consumer {
     bool control_records;
     struct part **parts;
     int n_parts;
+    size_t parts_cap;
     /* What is being handed out: the rest of one partition's batches, and the batch opened last. */
     struct part *current;
     struct rw_fetch_cursor batches;
@@ -73,11 +74,14 @@ void rw_consumer_free(struct rw_consumer *c)
 int rw_consumer_assign(struct rw_consumer *c, const char *topic, int32_t partition, int64_t offset,
                        struct rw_client_err *err)
 {
-    struct rw_topic *t;
-    int rc = rw_cluster_get_topic(c->cluster, topic, false, &t, err);
+    /* Getting a topic checks all its partitions, so it is not repeated for each of them. */
+    struct rw_topic *t = c->n_parts > 0 ? c->parts[c->n_parts - 1]->fetched->range.topic : NULL;
+    const bool is_known = t && !t->error && strcmp(t->name, topic) == 0;
+    int rc = is_known ? RW_OK : rw_cluster_get_topic(c->cluster, topic, false, &t, err);
     if (rc != RW_OK)
         return rc;
-    struct part **parts = rw_realloc_array(c->parts, (size_t)c->n_parts + 1, sizeof(*parts));
+    struct part **parts =
+        rw_array_grow(c->parts, (size_t)c->n_parts, &c->parts_cap, sizeof(*parts));
     if (!parts)
         return rw_client_no_memory(err);
     c->parts = parts;

@@ -2,6 +2,7 @@
  */
 #include "client/fetcher_private.h"
 
+#include <stdlib.h>
 #include "base/mem.h"
 #include "base/order.h"
 #include "wire/error.h"
@@ -98,19 +99,21 @@ void rw_fetcher_retry(struct rw_fetch_state *p, const struct rw_client_err *why)
 static int refresh_topics(struct rw_fetcher *f, struct rw_link *partitions,
                           struct rw_client_err *err)
 {
+    size_t n_partitions = 0;
     int n = 0;
+    RW_LIST_EACH (it, partitions)
+        n_partitions++;
     rw_arena_reset(&f->scratch);
-    const char **names = rw_arena_array(&f->scratch, (size_t)f->cluster->n_topics, sizeof(*names));
+    const char **names = rw_arena_array(&f->scratch, n_partitions, sizeof(*names));
     if (!names)
         return rw_client_no_memory(err);
-    RW_LIST_EACH (it, partitions) {
-        const char *name = rw_fetch_state_of(it)->pub.range.topic->name;
-        int i = n;
-        while (i > 0 && names[i - 1] != name)
-            i--;
-        if (i == 0)
-            names[n++] = name;
-    }
+    n_partitions = 0;
+    RW_LIST_EACH (it, partitions)
+        names[n_partitions++] = rw_fetch_state_of(it)->pub.range.topic->name;
+    qsort((void *)names, n_partitions, sizeof(*names), rw_order_strings);
+    for (size_t i = 0; i < n_partitions; i++)
+        if (n == 0 || names[i] != names[n - 1])
+            names[n++] = names[i];
     return n > 0 ? rw_cluster_refresh(f->cluster, names, n, false, err) : RW_OK;
 }
 

@@ -42,6 +42,7 @@ struct rw_fetch_broker {
     int64_t send_at_us, heard_us, checked_us;
     /* Of the last request. */
     bool is_probe;
+    bool is_window; /* it named only the first partitions, because very many are behind */
     int32_t max_bytes, wait_ms;
     int64_t requested_ms, sent_us; /* both from before it was sent */
     /* Consecutive responses that withheld all records. */

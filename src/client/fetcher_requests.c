@@ -4,6 +4,10 @@
  * In a fetch session (KIP-227) a request names only the partitions whose offset has changed. Any
  * other change closes the session. A new one is opened once the set of partitions is stable and one
  * of them has caught up, so a short read takes no slot in the broker's session cache.
+ *
+ * A response has records of only so many partitions. If far more are behind, a request names just a
+ * window of them, and those then go to the back. Otherwise each request would cost the broker as
+ * much as all partitions, and catching up would take quadratic time.
  */
 #include "client/fetcher_private.h"
 
@@ -18,6 +22,7 @@ enum {
     SHARE_BYTES_MIN = 1 << 20,
     QUOTA_BYTES = 1 << 20, /* Kafka never sends a response that is larger than a quota allows */
     CHECK_US = 250000,     /* the longest wait before timeouts are checked */
+    WINDOW = 1024,         /* of the partitions that are behind */
     WATCHED_MAX = 256      /* further connections are read after that wait */
 };
 
@@ -25,7 +30,7 @@ enum {
 
 struct summary {
     int32_t n, n_behind, cold_wait_ms;
-    bool lacks_ids, is_probe;
+    bool lacks_ids, is_probe, is_window;
 };
 
 static struct summary summarize(const struct rw_fetch_broker *b)
@@ -33,8 +38,12 @@ static struct summary summarize(const struct rw_fetch_broker *b)
     struct summary s = {0};
     RW_LIST_EACH (it, &b->partitions) {
         const struct rw_fetch_state *p = rw_fetch_state_of(it);
+        const bool is_behind = p->known_end < 0 || p->fetch_at < p->known_end;
+        s.is_window = is_behind && s.n_behind == WINDOW;
+        if (s.is_window)
+            break;
         s.n++;
-        s.n_behind += p->known_end < 0 || p->fetch_at < p->known_end;
+        s.n_behind += is_behind;
         s.cold_wait_ms = (int32_t)rw_max(s.cold_wait_ms, p->cold_wait_ms);
         s.lacks_ids |= rw_uuid_is_zero(p->topic_id);
         s.is_probe |= p->needs_probe;
@@ -45,13 +54,15 @@ static struct summary summarize(const struct rw_fetch_broker *b)
 static void choose_session(struct rw_fetch_broker *b, const struct summary *s,
                            struct rw_fetch_request *m)
 {
-    if (b->needs_full_request || s->is_probe)
+    if (b->needs_full_request || s->is_probe || s->is_window)
         b->session_epoch = SESSION_CLOSE;
     else if (b->session_id)
         b->session_epoch = b->session_epoch % INT32_MAX + 1;
     else
         b->session_epoch = s->n_behind < s->n ? SESSION_OPEN : SESSION_CLOSE;
-    b->needs_full_request = b->is_probe = s->is_probe;
+    b->is_probe = s->is_probe;
+    b->is_window = s->is_window && !s->is_probe;
+    b->needs_full_request = s->is_probe || s->is_window;
     m->session_id = b->session_id;
     m->session_epoch = b->session_epoch;
 }
@@ -64,6 +75,7 @@ static int add_partitions(struct rw_fetcher *f, struct rw_fetch_broker *b, const
     const int32_t share = (int32_t)rw_max(rw_min(SHARE_BYTES_MIN, m->max_bytes),
                                           m->max_bytes / (s->n_behind > 0 ? s->n_behind : 1));
     const struct rw_topic *last = NULL;
+    int32_t place = 0;
     rw_arena_reset(&f->scratch);
     struct rw_fetch_request_partition *row =
         rw_arena_array(&f->scratch, (size_t)s->n, sizeof(*row));
@@ -72,7 +84,7 @@ static int add_partitions(struct rw_fetcher *f, struct rw_fetch_broker *b, const
     RW_LIST_EACH (it, &b->partitions) {
         struct rw_fetch_state *p = rw_fetch_state_of(it);
         const struct rw_topic *t = p->pub.range.topic;
-        p->is_requested = !s->is_probe || (p->needs_probe && m->n_topics == 0);
+        p->is_requested = place++ < s->n && (!s->is_probe || (p->needs_probe && m->n_topics == 0));
         p->needs_probe &= !p->is_requested;
         if (!p->is_requested || (m->session_epoch > 0 && p->requested_at == p->fetch_at))
             continue;
@@ -98,7 +110,8 @@ static int send_request(struct rw_fetcher *f, struct rw_fetch_broker *b, struct 
     struct rw_fetch_request m;
     rw_fetch_request_init(&m);
     m.replica_id = o->reads_replica ? DEBUGGING_REPLICA : CONSUMER;
-    m.max_wait_ms = b->wait_ms = s.is_probe ? 0 : (int32_t)rw_max(o->max_wait_ms, s.cold_wait_ms);
+    const int32_t poll_ms = s.is_window ? 0 : o->max_wait_ms; /* the next window may have records */
+    m.max_wait_ms = b->wait_ms = s.is_probe ? 0 : (int32_t)rw_max(poll_ms, s.cold_wait_ms);
     m.min_bytes = s.n_behind > 0 ? 1 : o->min_bytes;
     m.max_bytes = b->max_bytes =
         b->has_quota ? (int32_t)rw_min(o->max_bytes, QUOTA_BYTES) : o->max_bytes;

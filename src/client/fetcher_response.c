@@ -10,6 +10,7 @@
  *   the response is throttled              a quota                 wait for the throttle time
  *   it is large                            no room                 the others go to the back
  *   it is from a follower                  that may lag            double max_wait_ms
+ *   a partition before it got records      a limit of the broker   those go to the back
  *   the request was no probe               unknown                 probe: fetch it alone, at once
  *   the probe was slow                     the log is not open     retry
  *   the offset is below the local start    a slow tiered read      double max_wait_ms
@@ -44,7 +45,7 @@ struct response {
     struct rw_fetch_broker *broker;
     size_t bytes; /* of records */
     bool is_throttled, had_room, was_slow;
-    bool has_cold;
+    bool has_cold, has_served;
 };
 
 static size_t size_of(const struct rw_fetch_response_partition *row)
@@ -112,7 +113,7 @@ static void explain_empty(struct response *r, struct rw_fetch_state *p, int64_t 
     if (p->fetch_at >= earlier_end || earlier_end > p->known_end || r->is_throttled || !r->had_room)
         return;
     if (may_be_at_gap(p) && !r->broker->is_probe)
-        p->needs_probe = true;
+        p->needs_probe = !r->has_served;
     else if (may_be_at_gap(p) && check_empty_probe(r, p, &why))
         rw_fetcher_retry(p, &why);
     else if (may_be_at_gap(p))
@@ -272,22 +273,28 @@ static void leave_follower_if_due(const struct response *r, struct rw_fetch_stat
 /* The broker fills a response from the front, so partitions that were served go to the back. */
 static void apply_to_partitions(struct response *r)
 {
-    struct rw_link served;
+    struct rw_link unserved, served;
+    rw_list_init(&unserved);
     rw_list_init(&served);
     RW_LIST_EACH_SAFE (it, later, &r->broker->partitions) {
         struct rw_fetch_state *p = rw_fetch_state_of(it);
+        if (r->broker->is_window && !p->is_requested)
+            break;
         if (p->row)
             apply_row(r, p);
         else
             apply_omission(r, p);
         if (p->broker == r->broker && rw_fetch_is_at_follower(p))
             leave_follower_if_due(r, p);
-        if (p->broker == r->broker && size_of(p->row) > 0) {
+        const bool is_served = size_of(p->row) > 0;
+        if (p->broker == r->broker && (is_served || r->broker->is_window)) {
             rw_list_remove(it);
-            rw_list_push(&served, it);
+            rw_list_push(is_served ? &served : &unserved, it);
         }
+        r->has_served |= is_served;
         p->row = NULL;
     }
+    rw_list_push_all(&r->broker->partitions, &unserved);
     rw_list_push_all(&r->broker->partitions, &served);
 }
 

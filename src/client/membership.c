@@ -16,8 +16,9 @@ void rw_membership_init(struct rw_membership *m, struct rw_cluster *cluster,
     *m = (struct rw_membership){
         .must_join = true, .options = *options, .group = rw_remote_group(cluster, options->group)};
     m->group.patient = true;
-    rw_arena_init(&m->arena, RW_GROUP_CALL_MEMORY);
-    rw_arena_init(&m->scratch, RW_GROUP_CALL_MEMORY);
+    /* Without limits, because the leader lists every partition of the group several times. */
+    rw_arena_init(&m->arena, 0);
+    rw_arena_init(&m->scratch, 0);
 }
 
 void rw_membership_deinit(struct rw_membership *m)

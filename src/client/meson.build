@@ -9,7 +9,7 @@ if not whole
 endif
 
 client_lib = static_library('rw_client',
-  'producer.c', 'producer_answers.c', 'producer_split.c',
+  'producer.c', 'producer_answers.c', 'producer_split.c', 'produce_rows.c',
   'fetcher.c', 'fetcher_leaders.c', 'fetcher_requests.c', 'fetcher_response.c',
   'consumer.c', 'offsets.c', 'positions.c', 'lag.c', 'topic_setting.c', 'retention.c',
   'remote_group.c', 'group_offsets.c', 'balance.c', 'membership.c',

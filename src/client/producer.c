@@ -119,6 +119,7 @@ void rw_producer_free(struct rw_client_producer *p)
         rw_free(p->topics[i].parts);
     }
     rw_free(p->topics);
+    rw_lookup_deinit(&p->topics_by_name);
     for (int i = 0; i < p->n_spare; i++)
         rw_buf_deinit(&p->spare[i]);
     rw_arena_deinit(&p->arena);
@@ -212,6 +213,12 @@ void rw_producer_finish(struct rw_client_producer *p, struct batch *b, int64_t b
 
 /* ---- topics and partitions ---- */
 
+static struct rw_lookup_key topic_name_at(const void *topics, size_t i)
+{
+    return (struct rw_lookup_key){.name =
+                                      rw_str(((const struct topic_parts *)topics)[i].topic->name)};
+}
+
 static int find_topic(struct rw_client_producer *p, const char *name, struct topic_parts **ret,
                       struct rw_client_err *err)
 {
@@ -220,11 +227,13 @@ static int find_topic(struct rw_client_producer *p, const char *name, struct top
         *ret = p->last;
         return RW_OK;
     }
-    for (int i = 0; i < p->n_topics; i++) {
-        if (strcmp(p->topics[i].topic->name, name) == 0) {
-            *ret = p->last = &p->topics[i];
-            return RW_OK;
-        }
+    const struct rw_lookup_items all = {p->topics, (size_t)p->n_topics, topic_name_at};
+    rw_lookup_extend(&p->topics_by_name, all);
+    const size_t i =
+        rw_lookup_find(&p->topics_by_name, all, (struct rw_lookup_key){.name = rw_str(name)});
+    if (i < all.n) {
+        *ret = p->last = &p->topics[i];
+        return RW_OK;
     }
     int rc = rw_cluster_get_topic(p->cluster, name, true, &topic, err);
     if (rc != RW_OK)

@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "client/produce_rows.h"
 #include "client/producer_private.h"
 #include "wire/produce_error.h"
 
@@ -197,26 +198,16 @@ static void answer_batch(struct rw_client_producer *p, struct batch *b,
     }
 }
 
-static const struct rw_produce_response_partition *find_answer(const struct rw_produce_response *m,
-                                                               const struct batch *b)
-{
-    for (int32_t i = 0; i < m->n_responses; i++) {
-        if (!rw_str_is(m->responses[i].name, b->part->topic->name))
-            continue;
-        for (int32_t k = 0; k < m->responses[i].n_partition_responses; k++)
-            if (m->responses[i].partition_responses[k].index == b->part->index)
-                return &m->responses[i].partition_responses[k];
-    }
-    return NULL;
-}
-
 void rw_producer_take_answer(struct rw_client_producer *p, struct request *r,
                              const struct rw_produce_response *m)
 {
+    struct rw_produce_cursor at = {0};
     struct rw_link *link;
     while ((link = rw_list_pop(&r->batches))) {
         struct batch *b = batch_of(link);
-        const struct rw_produce_response_partition *a = m ? find_answer(m, b) : NULL;
+        const struct rw_topic *t = b->part->topic;
+        const struct rw_produce_response_partition *a =
+            m ? rw_produce_find_row(m, &at, rw_str(t->name), t->id, b->part->index) : NULL;
         struct rw_produce_response_partition none = {.base_offset = -1};
         p->n_in_flight--;
         b->part->in_flight--;

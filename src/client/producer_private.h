@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/list.h"
+#include "base/lookup.h"
 #include "client/producer.h"
 
 #define SPARE_BUFFERS 64
@@ -56,6 +57,7 @@ struct rw_client_producer {
     struct rw_producer_options options;
     struct topic_parts *topics;
     int n_topics;
+    struct rw_lookup topics_by_name;
     struct topic_parts *last; /* most records go where the one before went */
     int64_t producer_id;
     int16_t producer_epoch;

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 #include "admin/groups.h"
+#include "base/bisect.h"
+#include "base/text.h"
 #include "client/admin/retry.h"
 #include "wire/error.h"
 
@@ -16,9 +18,6 @@ static bool is_fatal(int rc)
 /* NULL: there was no memory for it. */
 static int add_gap(struct rw_group_list *l, const char *text, struct rw_client_err *err)
 {
-    for (int i = 0; text && i < l->n_gaps; i++)
-        if (strcmp(l->gaps[i], text) == 0)
-            return RW_OK;
     if (l->n_gaps == l->gaps_cap) {
         const char **grown = rw_arena_array(l->arena, 2 * (size_t)l->n_gaps + 8, sizeof(*grown));
         if (!grown)
@@ -30,6 +29,15 @@ static int add_gap(struct rw_group_list *l, const char *text, struct rw_client_e
     }
     l->gaps[l->n_gaps++] = text;
     return text ? RW_OK : rw_client_no_memory(err);
+}
+
+/* Every broker reports a coordinator partition that has no leader. */
+static int add_gap_once(struct rw_group_list *l, struct rw_str text, struct rw_client_err *err)
+{
+    for (int i = 0; i < l->n_gaps; i++)
+        if (rw_str_is(text, l->gaps[i]))
+            return RW_OK;
+    return add_gap(l, rw_arena_cstr(l->arena, text), err);
 }
 
 /* A broker that refuses connections is not waited for: it becomes a gap. */
@@ -83,7 +91,7 @@ static int add_listed(struct rw_group_list *l, int32_t node,
     }
     int rc = RW_OK;
     for (int32_t i = 0; rc == RW_OK && i < m->n_left_out; i++)
-        rc = add_gap(l, rw_arena_cstr(l->arena, m->left_out[i]), err);
+        rc = add_gap_once(l, m->left_out[i], err);
     return rc;
 }
 
@@ -131,10 +139,8 @@ struct batch {
 /* NULL: it was not asked for. */
 static struct rw_described_group *group_named(const struct batch *b, struct rw_str name)
 {
-    for (int i = 0; i < b->n; i++)
-        if (rw_str_eq(b->names[i], name))
-            return b->groups[i];
-    return NULL;
+    const size_t at = RW_BISECT(i, (size_t)b->n, rw_text_compare(b->names[i], name) < 0);
+    return at < (size_t)b->n && rw_str_eq(b->names[at], name) ? b->groups[at] : NULL;
 }
 
 static int describe_classic(struct batch *b, struct rw_client_err *err)
