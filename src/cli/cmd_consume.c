@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 
 #include <string.h>
+#include "base/lookup.h"
 #include "base/mem.h"
 #include "base/out_of_memory.h"
 #include "cli/group/member.h"
@@ -16,6 +17,7 @@
 #include "cli/record/record_json.h"
 #include "cli/schema/decoder.h"
 #include "client/consumer.h"
+#include "client/offsets.h"
 #include "os/os.h"
 
 #define WAIT_US  200000
@@ -32,6 +34,7 @@ struct consume {
     struct rw_int_list partitions;      /* of -p; empty: all */
     const struct rw_name_list *watched; /* for added partitions; NULL: none */
     int64_t watch_at_us;
+    struct rw_lookup assigned;      /* the consumer's partitions, while topics are watched */
     struct rw_positions beginnings; /* with a group: where -o was when the command began */
     struct rw_arena arena;
     bool committed, exit_at_end, meta_only;
@@ -44,85 +47,102 @@ struct consume {
     int64_t limit;         /* of records; -1: none */
     int64_t *ends;         /* per assigned partition; INT64_MAX: none */
     int n_open;            /* partitions that have not come to their end */
+    int *shown;            /* with a group: the partitions whose records were not yet written */
+    size_t n_shown, shown_cap;
     int64_t records, bytes, total;
     struct rw_progress progress;
 };
 
 /* ---- from -o to offsets ---- */
 
-static int list(struct consume *c, struct rw_topic *t, const int32_t *p, int n, int64_t when,
-                int64_t *ret)
+/* Partitions of any topics. Their offsets are asked for together, in one request per leader. */
+struct wanted {
+    struct rw_offset_lookup *v;
+    size_t n, cap;
+};
+
+static void want(struct wanted *w, struct rw_topic *t, int32_t partition)
 {
-    return rw_list_offsets(c->client.cluster, t, p, n, when, c->committed, ret, &c->client.err);
+    w->v = rw_array_grow(w->v, w->n, &w->cap, sizeof(*w->v));
+    w->v[w->n++] = (struct rw_offset_lookup){t, partition, -1};
 }
 
-/* One point for n partitions. starts and ends are known. */
-static int resolve(struct consume *c, struct rw_offset_point point, struct rw_topic *t,
-                   const int32_t *p, int n, const int64_t *starts, const int64_t *ends,
-                   int64_t *ret)
+static int list(struct consume *c, const struct wanted *w, int64_t when, bool committed,
+                int64_t *ret)
+{
+    const int rc = rw_look_up_offsets(c->client.cluster, w->v, (int)w->n, when, committed, false,
+                                      &c->client.err);
+    for (size_t i = 0; rc == RW_OK && i < w->n; i++)
+        ret[i] = w->v[i].offset;
+    return rc;
+}
+
+/* One point for all partitions. starts and ends are known. */
+static int resolve(struct consume *c, struct rw_offset_point point, const struct wanted *w,
+                   const int64_t *starts, const int64_t *ends, int64_t *ret)
 {
     if (point.kind == RW_POINT_TIME) {
-        int rc = list(c, t, p, n, point.value, ret);
-        for (int i = 0; i < n && rc == RW_OK; i++)
+        int rc = list(c, w, point.value, c->committed, ret);
+        for (size_t i = 0; i < w->n && rc == RW_OK; i++)
             ret[i] = ret[i] < 0 ? ends[i] : ret[i];
         return rc;
     }
-    for (int i = 0; i < n; i++)
+    for (size_t i = 0; i < w->n; i++)
         ret[i] = rw_offset_at(point, starts[i], ends[i]);
     return RW_OK;
 }
 
 /* A member begins at the group's offsets; `from` counts only where it has none that can be used. */
-static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p, int n,
-                        const int64_t *starts, int64_t *high_watermarks, int64_t *from)
+static int resume_group(struct consume *c, const struct wanted *w, const int64_t *starts,
+                        int64_t *high_watermarks, int64_t *from)
 {
-    struct rw_position *own = c->member->membership.assigned.v + rw_consumer_count(c->consumer);
-    int rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, high_watermarks,
-                             &c->client.err);
-    for (int i = 0; i < n && rc == RW_OK; i++) {
-        own[i].topic_id = t->id;
+    struct rw_position *own = c->member->membership.assigned.v;
+    int rc = list(c, w, RW_OFFSET_LATEST, false, high_watermarks);
+    for (size_t i = 0; i < w->n && rc == RW_OK; i++) {
+        const struct rw_topic *t = w->v[i].topic;
+        const int32_t p = w->v[i].partition;
         int64_t stored = own[i].offset;
         bool usable = stored >= 0 && stored <= high_watermarks[i];
-        const struct rw_position *first = rw_positions_find(&c->beginnings, rw_str(t->name), p[i]);
+        const struct rw_position *first = rw_positions_find(&c->beginnings, rw_str(t->name), p);
         const int64_t fresh =
             first && rw_uuid_eq(first->topic_id, t->id) ? first->offset : starts[i];
+        own[i].topic_id = t->id;
         from[i] = rw_offset_within(usable        ? stored
                                    : stored >= 0 ? from[i]
                                                  : fresh,
                                    starts[i], high_watermarks[i]);
         if (stored >= 0 && stored < starts[i])
-            rw_cli_omit_deleted(c->cli, t->name, p[i], stored, starts[i]);
+            rw_cli_omit_deleted(c->cli, t->name, p, stored, starts[i]);
         else if (stored < 0 && c->range.from.kind == RW_POINT_EXACT && fresh < starts[i])
-            rw_cli_omit_deleted(c->cli, t->name, p[i], fresh, starts[i]);
+            rw_cli_omit_deleted(c->cli, t->name, p, fresh, starts[i]);
         else if (stored >= 0 && stored != from[i])
             rw_cli_note(c->cli, "%s, partition %d has no offset %lld: continuing at %lld", t->name,
-                        p[i], (long long)stored, (long long)from[i]);
+                        p, (long long)stored, (long long)from[i]);
     }
     return rc;
 }
 
-/* work: room for 5 * n offsets. */
-static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_t *p, int n,
-                             int64_t *work)
+/* With a group, they are all of the member's, in its order. */
+static int assign_partitions(struct consume *c, const struct wanted *w)
 {
-    int64_t *starts = work, *ends = work + n, *from = work + 2 * n, *to = work + 3 * n;
-    int64_t *high_watermarks = work + 4 * n;
-    int rc = list(c, t, p, n, RW_OFFSET_EARLIEST, starts);
+    const size_t n = w->n, had = (size_t)rw_consumer_count(c->consumer);
+    int64_t *starts = rw_alloc_array(5 * n + 1, sizeof(*starts));
+    int64_t *ends = starts + n, *from = ends + n, *to = from + n, *high_watermarks = to + n;
+    c->ends = rw_realloc_array(c->ends, had + n + 1, sizeof(*c->ends));
+    int rc = list(c, w, RW_OFFSET_EARLIEST, c->committed, starts);
     /* Before the ends, or records appended in between would look like an open transaction. */
     if (rc == RW_OK && c->committed)
-        rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, high_watermarks,
-                             &c->client.err);
+        rc = list(c, w, RW_OFFSET_LATEST, false, high_watermarks);
     if (rc == RW_OK)
-        rc = list(c, t, p, n, RW_OFFSET_LATEST, ends);
+        rc = list(c, w, RW_OFFSET_LATEST, c->committed, ends);
     if (rc == RW_OK)
-        rc = resolve(c, c->range.from, t, p, n, starts, ends, from);
+        rc = resolve(c, c->range.from, w, starts, ends, from);
     if (rc == RW_OK && c->member)
-        rc = resume_group(c, t, p, n, starts, to, from);
+        rc = resume_group(c, w, starts, to, from);
     if (rc == RW_OK)
-        rc = resolve(c, c->range.to, t, p, n, starts, ends, to);
-    for (int i = 0; i < n && rc == RW_OK; i++) {
-        int at = rw_consumer_count(c->consumer);
-        c->ends = rw_realloc_array(c->ends, (size_t)at + 1, sizeof(*c->ends));
+        rc = resolve(c, c->range.to, w, starts, ends, to);
+    for (size_t i = 0; i < n && rc == RW_OK; i++) {
+        const size_t at = had + i;
         c->has_records |= ends[i] > starts[i];
         c->is_held_back |= c->committed && to[i] >= ends[i] && high_watermarks[i] > ends[i] &&
                            high_watermarks[i] > from[i];
@@ -131,34 +151,31 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
         if ((c->exit_at_end || c->range.to.kind != RW_POINT_NONE) && to[i] > ends[i])
             to[i] = ends[i];
         c->ends[at] = to[i] > from[i] ? to[i] : from[i];
-        rc = rw_consumer_assign(c->consumer, t->name, p[i], from[i], &c->client.err);
+        rc = rw_consumer_assign(c->consumer, w->v[i].topic->name, w->v[i].partition, from[i],
+                                &c->client.err);
         if (rc == RW_OK && from[i] >= to[i])
-            rw_consumer_pause(c->consumer, at);
+            rw_consumer_pause(c->consumer, (int)at);
         else if (rc == RW_OK)
             c->n_open++;
         if (to[i] != INT64_MAX && from[i] < to[i])
             c->total = rw_offset_add(c->total, to[i] - from[i]);
     }
+    rw_free(starts);
     return rc;
 }
 
-/* own: the n_own partitions that a group has assigned; NULL: those of -p, or all. */
-static int assign_topic(struct consume *c, const char *name, const struct rw_position *own,
-                        int n_own)
+/* The partitions of -p, or all. */
+static int want_topics(struct consume *c, const struct rw_name_list *topics, struct wanted *w)
 {
-    struct rw_topic *t;
-    int rc = rw_cluster_get_topic(c->client.cluster, name, false, &t, &c->client.err);
-    if (rc != RW_OK)
-        return rc;
-    int n = own ? n_own : c->partitions.n ? c->partitions.n : t->n_partitions;
-    int32_t *p = rw_alloc_array((size_t)n + 1, sizeof(*p));
-    int64_t *work = rw_alloc_array((size_t)n * 5 + 1, sizeof(*work));
-    for (int i = 0; i < n; i++)
-        p[i] = own ? own[i].partition : c->partitions.n ? c->partitions.v[i] : i;
-    rc = assign_partitions(c, t, p, n, work);
-    rw_free(p);
-    rw_free(work);
-    return rc;
+    for (int i = 0; i < topics->n; i++) {
+        struct rw_topic *t;
+        int rc = rw_cluster_get_topic(c->client.cluster, topics->v[i], false, &t, &c->client.err);
+        if (rc != RW_OK)
+            return rc;
+        for (int k = 0; k < (c->partitions.n ? c->partitions.n : t->n_partitions); k++)
+            want(w, t, c->partitions.n ? c->partitions.v[k] : k);
+    }
+    return RW_OK;
 }
 
 static void new_consumer(struct consume *c)
@@ -176,17 +193,30 @@ static void drop_consumer(struct consume *c)
 {
     rw_consumer_free(c->consumer);
     c->consumer = NULL;
+    c->n_shown = 0;
 }
 
-static int assign_added_partitions(struct consume *c, struct rw_topic *t)
+static struct rw_lookup_key assigned_at(const void *consumer, size_t i)
 {
-    int32_t next = 0;
-    int64_t work[4];
-    int rc = RW_OK;
-    for (int i = 0; i < rw_consumer_count(c->consumer); i++)
-        next += rw_consumer_partition(c->consumer, i)->topic == t->name;
-    for (; rc == RW_OK && next < t->n_partitions; next++)
-        rc = assign_partitions(c, t, &next, 1, work);
+    const struct rw_consumer_partition *p = rw_consumer_partition(consumer, (int)i);
+    return (struct rw_lookup_key){rw_str(p->topic), p->partition};
+}
+
+static int assign_added_partitions(struct consume *c)
+{
+    const struct rw_lookup_items all = {c->consumer, (size_t)rw_consumer_count(c->consumer),
+                                        assigned_at};
+    struct wanted added = {0};
+    rw_lookup_extend(&c->assigned, all);
+    for (int i = 0; i < c->watched->n; i++) {
+        struct rw_topic *t = rw_cluster_topic(c->client.cluster, c->watched->v[i]);
+        for (int32_t k = 0; k < t->n_partitions; k++)
+            if (rw_lookup_find(&c->assigned, all, (struct rw_lookup_key){rw_str(t->name), k}) ==
+                all.n)
+                want(&added, t, k);
+    }
+    const int rc = assign_partitions(c, &added);
+    rw_free(added.v);
     return rc;
 }
 
@@ -199,8 +229,8 @@ static int watch_topics(struct consume *c)
     c->range.from.kind = RW_POINT_START;
     int rc = rw_cluster_refresh(cluster, (const char *const *)c->watched->v, c->watched->n, false,
                                 &c->client.err);
-    for (int i = 0; rc == RW_OK && i < c->watched->n; i++)
-        rc = assign_added_partitions(c, rw_cluster_topic(cluster, c->watched->v[i]));
+    if (rc == RW_OK)
+        rc = assign_added_partitions(c);
     c->watch_at_us = rw_cluster_now(cluster) + WATCH_US;
     return rw_code_is_connection(rc) ? RW_OK : rc;
 }
@@ -237,15 +267,31 @@ static void check_end(struct consume *c, int i)
     c->n_open--;
 }
 
-/* Writes what has gathered, and tells the member how far that goes. */
-static int write_out(struct consume *c)
+static void advance_member(struct consume *c, int i)
+{
+    const int64_t position = rw_consumer_partition(c->consumer, i)->position;
+    rw_cli_member_advance(c->member, i, position < c->ends[i] ? position : c->ends[i]);
+}
+
+static void note_shown(struct consume *c, int i)
+{
+    if (!c->member || (c->n_shown > 0 && c->shown[c->n_shown - 1] == i))
+        return;
+    c->shown = rw_array_grow(c->shown, c->n_shown, &c->shown_cap, sizeof(*c->shown));
+    c->shown[c->n_shown++] = i;
+}
+
+/* Writes what has gathered, and tells the member how far that goes. A position also moves over
+ * markers and gaps, but only the end of a response is worth a look at all partitions. */
+static int write_out(struct consume *c, bool is_within_response)
 {
     if (rw_cli_flush(c->cli) != RW_OK)
         return RW_E_IO;
-    for (int i = 0; c->member && c->consumer && i < rw_consumer_count(c->consumer); i++) {
-        int64_t position = rw_consumer_partition(c->consumer, i)->position;
-        rw_cli_member_advance(c->member, i, position < c->ends[i] ? position : c->ends[i]);
-    }
+    for (; c->n_shown > 0; c->n_shown--)
+        advance_member(c, c->shown[c->n_shown - 1]);
+    for (int i = 0;
+         !is_within_response && c->member && c->consumer && i < rw_consumer_count(c->consumer); i++)
+        advance_member(c, i);
     return RW_OK;
 }
 
@@ -259,16 +305,13 @@ static bool is_idle(const struct consume *c)
 static int confirm_idle(struct consume *c)
 {
     const int count = rw_consumer_count(c->consumer);
-    int32_t *numbers = rw_alloc_array((size_t)count + 1, sizeof(*numbers));
     int64_t *ends = rw_alloc_array((size_t)count + 1, sizeof(*ends));
-    int rc = RW_OK;
-    for (int from = 0, to = 0; rc == RW_OK && from < count; from = to) {
-        const char *topic = rw_consumer_partition(c->consumer, from)->topic;
-        for (; to < count && rw_consumer_partition(c->consumer, to)->topic == topic; to++)
-            numbers[to] = rw_consumer_partition(c->consumer, to)->partition;
-        rc = list(c, rw_cluster_topic(c->client.cluster, topic), numbers + from, to - from,
-                  RW_OFFSET_LATEST, ends + from);
+    struct wanted all = {0};
+    for (int i = 0; i < count; i++) {
+        const struct rw_consumer_partition *p = rw_consumer_partition(c->consumer, i);
+        want(&all, rw_cluster_topic(c->client.cluster, p->topic), p->partition);
     }
+    const int rc = list(c, &all, RW_OFFSET_LATEST, c->committed, ends);
     c->is_held_back = false; /* a transaction may have ended or begun since the start */
     for (int i = 0; rc == RW_OK && i < count; i++) {
         const struct rw_consumer_partition *p = rw_consumer_partition(c->consumer, i);
@@ -276,7 +319,7 @@ static int confirm_idle(struct consume *c)
         if (!p->paused && p->position < ends[i])
             c->idle_us = 0;
     }
-    rw_free(numbers);
+    rw_free(all.v);
     rw_free(ends);
     return rc;
 }
@@ -288,7 +331,7 @@ static int consume_next(struct consume *c)
     bool flush = rw_cli_out(c->cli)->n >= RW_CLI_OUT_FULL;
     int rc = flush ? 0 : rw_consumer_next_buffered(c->consumer, &r, &c->client.err);
     if (rc == 0) {
-        rc = write_out(c);
+        rc = write_out(c, flush);
         if (rc == RW_OK && c->watched && !flush) /* no answer is being read now */
             rc = watch_topics(c);
         if (rc == RW_OK && c->member)
@@ -309,6 +352,7 @@ static int consume_next(struct consume *c)
         return rw_cli_interrupted() ? RW_E_CANCELED : is_idle(c) ? confirm_idle(c) : RW_OK;
     }
     c->idle_us = 0;
+    note_shown(c, r.i);
     if (r.record.offset < c->ends[r.i]) {
         if ((rc = show(c, &r)) != RW_OK)
             return rc;
@@ -349,10 +393,12 @@ static void note_open_transaction(const struct consume *c)
 /* Returns an exit code. */
 static int read_alone(struct consume *c, const struct rw_name_list *topics)
 {
-    int rc = RW_OK;
+    struct wanted all = {0};
     new_consumer(c);
-    for (int i = 0; rc == RW_OK && i < topics->n; i++)
-        rc = assign_topic(c, topics->v[i], NULL, 0);
+    int rc = want_topics(c, topics, &all);
+    if (rc == RW_OK)
+        rc = assign_partitions(c, &all);
+    rw_free(all.v);
     if (!c->exit_at_end && c->range.to.kind == RW_POINT_NONE && c->partitions.n == 0)
         c->watched = topics;
     c->watch_at_us = rw_cluster_now(c->client.cluster) + WATCH_US;
@@ -375,44 +421,58 @@ static int read_alone(struct consume *c, const struct rw_name_list *topics)
 
 /* -o is meant for now, not for the time when a partition is assigned: one that is added later is
  * read from its start. */
-static int note_beginnings(struct consume *c, struct rw_topic *t)
+static int note_beginnings(struct consume *c, const struct wanted *w)
 {
-    const int n = t->n_partitions;
-    int32_t *p = rw_arena_array(&c->arena, (size_t)n + 1, sizeof(*p));
-    int64_t *starts = rw_arena_array(&c->arena, 3 * (size_t)n + 1, sizeof(*starts));
-    int64_t *ends = starts + n, *from = ends + n;
-    for (int i = 0; i < n; i++)
-        p[i] = i;
-    int rc = list(c, t, p, n, RW_OFFSET_EARLIEST, starts);
+    int64_t *starts = rw_arena_array(&c->arena, 3 * w->n + 1, sizeof(*starts));
+    int64_t *ends = starts + w->n, *from = ends + w->n;
+    int rc = list(c, w, RW_OFFSET_EARLIEST, c->committed, starts);
     if (rc == RW_OK)
-        rc = list(c, t, p, n, RW_OFFSET_LATEST, ends);
+        rc = list(c, w, RW_OFFSET_LATEST, c->committed, ends);
     if (rc == RW_OK)
-        rc = resolve(c, c->range.from, t, p, n, starts, ends, from);
-    for (int i = 0; i < n && rc == RW_OK; i++) {
-        struct rw_position *first = rw_positions_add(&c->beginnings, &c->arena, rw_str(t->name), i);
+        rc = resolve(c, c->range.from, w, starts, ends, from);
+    for (size_t i = 0; i < w->n && rc == RW_OK; i++) {
+        const struct rw_topic *t = w->v[i].topic;
+        struct rw_position *first =
+            rw_positions_add(&c->beginnings, &c->arena, rw_str(t->name), w->v[i].partition);
         first->offset = from[i];
         first->topic_id = t->id;
+    }
+    rw_positions_sort(&c->beginnings);
+    return rc;
+}
+
+static int want_assigned(struct consume *c, const struct rw_positions *own, struct wanted *w)
+{
+    const char **names = rw_alloc_array((size_t)own->n + 1, sizeof(*names));
+    struct rw_topic *t = NULL;
+    int n = 0;
+    for (int i = 0; i < own->n; i += rw_positions_of_topic(own, i))
+        names[n++] = own->v[i].topic;
+    int rc = n > 0 ? rw_cluster_refresh(c->client.cluster, names, n, false, &c->client.err) : RW_OK;
+    rw_free((void *)names);
+    for (int i = 0; rc == RW_OK && i < own->n; i++) {
+        if (!t || strcmp(t->name, own->v[i].topic) != 0)
+            rc =
+                rw_cluster_get_topic(c->client.cluster, own->v[i].topic, false, &t, &c->client.err);
+        want(w, t, own->v[i].partition);
     }
     return rc;
 }
 
 static int join_group(struct consume *c)
 {
-    struct rw_membership *m = &c->member->membership;
+    struct wanted own = {0};
     drop_consumer(c);
     int rc = rw_cli_member_join(c->member, &c->client.err);
     if (rc != RW_OK)
         return rc;
     new_consumer(c);
-    for (int i = 0, n; rc == RW_OK && i < m->assigned.n; i += n) {
-        const struct rw_position *own = &m->assigned.v[i];
-        n = rw_positions_of_topic(&m->assigned, i);
-        rc = rw_cluster_refresh(c->client.cluster, &own->topic, 1, false, &c->client.err);
-        if (rc == RW_OK)
-            rc = assign_topic(c, own->topic, own, n);
-    }
+    rc = want_assigned(c, &c->member->membership.assigned, &own);
+    if (rc == RW_OK)
+        rc = assign_partitions(c, &own);
     if (rc != RW_OK)
         drop_consumer(c);
+    rw_free(own.v);
     return rc;
 }
 
@@ -424,7 +484,7 @@ static int follow_group(struct consume *c)
     start_progress(c);
     while (rc == RW_OK && (c->n_open > 0 || !ends) && below_limit(c)) {
         rc = m->must_join ? join_group(c) : consume_next(c);
-        if (rc == RW_E_RANGE && write_out(c) == RW_OK) {
+        if (rc == RW_E_RANGE && write_out(c, false) == RW_OK) {
             /* Retention overtook this reader or the topic is new: joining finds where to go on. */
             m->must_join = true;
             rc = rw_cli_member_keep_up(c->member, &c->client.err);
@@ -438,21 +498,19 @@ static int follow_group(struct consume *c)
 static int read_in_group(struct consume *c, const struct rw_name_list *topics)
 {
     struct rw_cli_member member;
-    struct rw_topic *t;
-    int rc = RW_OK, exit_code = rw_cli_member_init(&member, c->cli, topics);
+    struct wanted all = {0};
+    int exit_code = rw_cli_member_init(&member, c->cli, topics);
     if (exit_code != RW_EXIT_OK)
         return exit_code;
     c->member = &member;
     /* A mistyped topic must not make the group rebalance. */
-    for (int i = 0; rc == RW_OK && i < topics->n; i++) {
-        rc = rw_cluster_get_topic(c->client.cluster, topics->v[i], false, &t, &c->client.err);
-        if (rc == RW_OK && rw_cli_has(c->cli, "offset"))
-            rc = note_beginnings(c, t);
-    }
-    rw_positions_sort(&c->beginnings);
+    int rc = want_topics(c, topics, &all);
+    if (rc == RW_OK && rw_cli_has(c->cli, "offset"))
+        rc = note_beginnings(c, &all);
+    rw_free(all.v);
     if (rc == RW_OK)
         rc = follow_group(c);
-    if (write_out(c) != RW_OK && rc == RW_OK)
+    if (write_out(c, false) != RW_OK && rc == RW_OK)
         rc = RW_E_IO;
     if (rc != RW_OK)
         exit_code = rw_cli_client_fail(&c->client, rc);
@@ -555,6 +613,8 @@ static int run_consume(struct rw_cli *cli)
     rw_format_free(c.format);
     rw_free(c.partitions.v);
     rw_free(c.ends);
+    rw_free(c.shown);
+    rw_lookup_deinit(&c.assigned);
     rw_arena_deinit(&c.arena);
     return rc;
 }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "base/lookup.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "search/regex.h"
@@ -79,16 +80,22 @@ void rw_name_list_deinit(struct rw_name_list *l)
 
 void rw_name_list_add(struct rw_name_list *l, const char *name)
 {
-    l->v = rw_realloc_array(l->v, (size_t)l->n + 1, sizeof(*l->v));
+    if ((l->n & (l->n - 1)) == 0) /* it is full at each power of two */
+        l->v = rw_realloc_array(l->v, 2 * (size_t)l->n + 1, sizeof(*l->v));
     l->v[l->n++] = rw_strdup(name);
 }
 
-static bool has_name(const struct rw_name_list *l, const char *name)
+static struct rw_lookup_key name_at(const void *names, size_t i)
 {
-    for (int i = 0; i < l->n; i++)
-        if (strcmp(l->v[i], name) == 0)
-            return true;
-    return false;
+    return (struct rw_lookup_key){.name = rw_str(((char *const *)names)[i])};
+}
+
+static void add_if_new(struct rw_name_list *l, struct rw_lookup *listed, const char *name)
+{
+    const struct rw_lookup_items all = {l->v, (size_t)l->n, name_at};
+    rw_lookup_extend(listed, all);
+    if (rw_lookup_find(listed, all, (struct rw_lookup_key){.name = rw_str(name)}) == all.n)
+        rw_name_list_add(l, name);
 }
 
 static int compile(struct rw_cli_client *c, const char *text, struct rw_regex **ret)
@@ -101,7 +108,7 @@ static int compile(struct rw_cli_client *c, const char *text, struct rw_regex **
 
 /* All topics of the cache that match; `expression` NULL: all. */
 static int match(struct rw_cli_client *c, const char *expression, bool internal,
-                 struct rw_name_list *l)
+                 struct rw_name_list *l, struct rw_lookup *listed)
 {
     struct rw_regex *re = NULL;
     size_t end;
@@ -110,10 +117,10 @@ static int match(struct rw_cli_client *c, const char *expression, bool internal,
         return rc;
     for (int i = 0; i < c->cluster->n_topics; i++) {
         const struct rw_topic *t = c->cluster->topics[i];
-        if ((t->internal && !internal) || has_name(l, t->name) ||
+        if ((t->internal && !internal) ||
             (re && rw_regex_match(re, t->name, strlen(t->name), &end) != 1))
             continue;
-        rw_name_list_add(l, t->name);
+        add_if_new(l, listed, t->name);
     }
     rw_regex_free(re);
     return rc;
@@ -123,19 +130,21 @@ int rw_cli_topics(struct rw_cli_client *c, int first, bool regex, bool internal,
                   struct rw_name_list *ret_list)
 {
     int n = rw_cli_operand_count(c->cli), rc = RW_EXIT_OK;
+    struct rw_lookup listed = {0};
     if (n > first && !regex) {
         for (int i = first; i < n; i++)
-            if (!has_name(ret_list, rw_cli_operand(c->cli, i)))
-                rw_name_list_add(ret_list, rw_cli_operand(c->cli, i));
+            add_if_new(ret_list, &listed, rw_cli_operand(c->cli, i));
+        rw_lookup_deinit(&listed);
         return RW_EXIT_OK;
     }
     int asked = rw_cluster_refresh(c->cluster, NULL, -1, false, &c->err);
     if (asked != RW_OK)
         return rw_cli_client_fail(c, asked);
     if (n <= first)
-        rc = match(c, NULL, internal, ret_list);
+        rc = match(c, NULL, internal, ret_list, &listed);
     for (int i = first; i < n && rc == RW_EXIT_OK; i++)
-        rc = match(c, rw_cli_operand(c->cli, i), internal, ret_list);
+        rc = match(c, rw_cli_operand(c->cli, i), internal, ret_list, &listed);
+    rw_lookup_deinit(&listed);
     if (ret_list->n > 1)
         qsort(ret_list->v, (size_t)ret_list->n, sizeof(*ret_list->v), rw_order_strings);
     return rc;

@@ -1,6 +1,7 @@
 /* The rules about single nodes: whether they are there, what they report, and what they serve. */
 #include "health/judge_private.h"
 
+#include "health/topic_lookup.h"
 #include "wire/error.h"
 
 /* ---- brokers that are fenced ---- */
@@ -126,23 +127,15 @@ static void judge_disks(struct rw_judging *j, const struct rw_health_broker *b)
     }
 }
 
-static bool is_listed(const struct rw_health_facts *f, struct rw_str topic)
-{
-    for (int32_t i = 0; i < f->n_topics; i++)
-        if (rw_str_is(topic, f->topics[i].name))
-            return true;
-    return false;
-}
-
-static void judge_offsets(struct rw_judging *j, int32_t broker,
+static void judge_offsets(struct rw_judging *j, struct rw_lookup *topics, int32_t broker,
                           const struct rw_list_offsets_response_topic *t)
 {
     for (int32_t k = 0; k < t->n_partitions; k++) {
         const struct rw_list_offsets_response_partition *p = &t->partitions[k];
         if (!p->error_code || p->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
             continue;
-        if (!is_listed(j->facts, t->name)) /* it was deleted after the leader was asked */
-            return;
+        if (!rw_health_find_topic(j->facts, topics, t->name))
+            return; /* it was deleted after the leader was asked */
         j->health.offline++;
         rw_health_add(j, RW_HEALTH_PROBLEM, "offline", broker,
                       "%.*s-%d is offline: its leader, broker %d, returns %s; its log says why",
@@ -176,8 +169,10 @@ void rw_health_judge_serving(struct rw_judging *j, const struct rw_health_broker
     if (b->why_no_offsets)
         rw_health_add(j, RW_HEALTH_PROBLEM, "no_answer", b->id,
                       "broker %d does not return its offsets: %s", b->id, b->why_no_offsets);
+    struct rw_lookup topics = {0};
     for (int32_t i = 0; b->offsets && i < b->offsets->n_topics; i++)
-        judge_offsets(j, b->id, &b->offsets->topics[i]);
+        judge_offsets(j, &topics, b->id, &b->offsets->topics[i]);
+    rw_lookup_deinit(&topics);
     if (b->groups)
         judge_coordinator(j, b->id, "groups", b->groups->error_code, b->groups->left_out,
                           b->groups->n_left_out);

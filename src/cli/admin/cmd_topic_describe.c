@@ -54,15 +54,21 @@ static struct ailing *count_ailing(struct rw_cli_client *c, const struct rw_name
     const struct rw_list_partition_reassignments_response *moves =
         is_shown && rw_cli_lacks_replicas(c->cluster) ? ask_for_moves(c, arena) : NULL;
     struct ailing *counts = rw_arena_array(arena, (size_t)l->n + 1, sizeof(*counts));
+    struct rw_health_facts f = {.topics =
+                                    rw_arena_array(arena, (size_t)l->n + 1, sizeof(*f.topics))};
     for (int i = 0; is_shown && i < l->n; i++) {
         const struct rw_topic *t = rw_cluster_topic(c->cluster, l->v[i]);
-        struct rw_meta_partition *states = rw_cli_replica_states(t, arena);
-        rw_cli_mark_moves(t->name, t->n_partitions, moves, states);
-        for (int32_t k = 0; k < t->n_partitions; k++) {
-            counts[i].leaderless += states[k].leader < 0;
-            counts[i].under += rw_is_under_replicated(&states[k]);
-        }
+        f.topics[f.n_topics++] =
+            (struct rw_health_topic){.name = t->name,
+                                     .n_partitions = t->n_partitions,
+                                     .partitions = rw_cli_replica_states(t, arena)};
     }
+    rw_cli_mark_moves(&f, moves);
+    for (int i = 0; i < f.n_topics; i++)
+        for (int32_t k = 0; k < f.topics[i].n_partitions; k++) {
+            counts[i].leaderless += f.topics[i].partitions[k].leader < 0;
+            counts[i].under += rw_is_under_replicated(&f.topics[i].partitions[k]);
+        }
     return counts;
 }
 

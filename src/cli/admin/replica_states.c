@@ -1,6 +1,8 @@
 /* See replica_states.h. */
 #include "cli/admin/replica_states.h"
 
+#include "health/topic_lookup.h"
+
 bool rw_cli_lacks_replicas(const struct rw_cluster *c)
 {
     for (int i = 0; i < c->n_topics; i++)
@@ -34,20 +36,20 @@ struct rw_meta_partition *rw_cli_replica_states(const struct rw_topic *t, struct
     return states;
 }
 
-void rw_cli_mark_moves(const char *topic, int32_t n_partitions,
-                       const struct rw_list_partition_reassignments_response *moves,
-                       struct rw_meta_partition *states)
+void rw_cli_mark_moves(const struct rw_health_facts *f,
+                       const struct rw_list_partition_reassignments_response *moves)
 {
+    struct rw_lookup topics = {0};
     for (int32_t i = 0; moves && i < moves->n_topics; i++) {
-        if (!rw_str_is(moves->topics[i].name, topic))
-            continue;
-        for (int32_t k = 0; k < moves->topics[i].n_partitions; k++) {
+        const struct rw_health_topic *t = rw_health_find_topic(f, &topics, moves->topics[i].name);
+        for (int32_t k = 0; t && k < moves->topics[i].n_partitions; k++) {
             const struct rw_list_partition_reassignments_response_partition *p =
                 &moves->topics[i].partitions[k];
-            if (p->partition_index < 0 || p->partition_index >= n_partitions)
+            if (p->partition_index < 0 || p->partition_index >= t->n_partitions)
                 continue;
-            states[p->partition_index].adding = p->adding_replicas;
-            states[p->partition_index].n_adding = p->n_adding_replicas;
+            t->partitions[p->partition_index].adding = p->adding_replicas;
+            t->partitions[p->partition_index].n_adding = p->n_adding_replicas;
         }
     }
+    rw_lookup_deinit(&topics);
 }

@@ -9,6 +9,7 @@
 #include "cli/gone.h"
 #include "client/admin/one_topic.h"
 #include "health/questions.h"
+#include "health/topic_lookup.h"
 #include "meta/levels.h"
 
 #define ANSWER_US  10000000
@@ -63,14 +64,11 @@ static bool is_deleted(struct rw_examination *x, const struct rw_health_topic *t
 
 /* A leader and the metadata disagree for a moment while a topic is created or deleted. So the
  * leader's error stands only if it lasts until the deadline, for a topic that still exists. */
-static void confirm_error(struct rw_examination *x, const struct rw_health_facts *f, int32_t leader,
+static void confirm_error(struct rw_examination *x, struct rw_health_topic *t, int32_t leader,
                           struct rw_list_offsets_response_topic *result, int64_t deadline_us)
 {
-    struct rw_health_facts one = {.n_topics = 1};
+    struct rw_health_facts one = {.topics = t, .n_topics = 1};
     size_t none;
-    for (int32_t i = 0; i < f->n_topics && !one.topics; i++)
-        if (rw_str_is(result->name, f->topics[i].name))
-            one.topics = &f->topics[i];
     for (int attempt = 0; one.topics && leader_disagrees(result); attempt++) {
         if (is_deleted(x, one.topics)) {
             result->n_partitions = 0;
@@ -99,9 +97,14 @@ static void examine_leader(struct rw_examination *x, const struct rw_health_fact
     }
     const int64_t deadline_us =
         rw_cluster_now(x->cluster) + rw_min(CONFIRM_US, rw_cluster_request_us(x->cluster) / 4);
-    for (int32_t i = 0; i < b->offsets->n_topics; i++)
-        if (leader_disagrees(&b->offsets->topics[i]))
-            confirm_error(x, f, b->id, &b->offsets->topics[i], deadline_us);
+    struct rw_lookup topics = {0};
+    for (int32_t i = 0; i < b->offsets->n_topics; i++) {
+        struct rw_list_offsets_response_topic *result = &b->offsets->topics[i];
+        if (leader_disagrees(result))
+            confirm_error(x, rw_health_find_topic(f, &topics, result->name), b->id, result,
+                          deadline_us);
+    }
+    rw_lookup_deinit(&topics);
     b->groups = rw_exam_ask(x, b->id, q.groups);
     b->transactions = rw_exam_ask(x, b->id, q.transactions);
 }

@@ -7,6 +7,7 @@
 #include "admin/topics.h"
 #include "cli/admin/replica_states.h"
 #include "health/durability.h"
+#include "health/topic_lookup.h"
 
 typedef struct rw_list_partition_reassignments_response moves;
 
@@ -95,20 +96,19 @@ static void ask_settings(struct rw_examination *x, struct rw_health_facts *f)
     }
     const struct rw_describe_configs_response *m =
         f->n_topics ? rw_exam_settings(x, f, keys, n_keys) : NULL;
-    /* The results are mostly in order, so each search goes on where the last one ended. */
-    for (int k = 0, at = 0; m && k < m->n_results; k++)
-        for (int tried = 0; tried < f->n_topics; tried++, at = (at + 1) % f->n_topics) {
-            struct rw_health_topic *t = &f->topics[at];
-            if (!rw_str_is(m->results[k].resource_name, t->name))
-                continue;
-            t->hides_settings = m->results[k].error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED;
-            t->is_being_restored = rw_settings_are_restoring(&m->results[k]) &&
-                                   !rw_settings_are_mirroring(&m->results[k]);
-            t->weakenings = rw_weakenings_find(look_at_setting, &m->results[k]);
-            if (is_replicated(t))
-                t->in_sync_min = (int32_t)rw_settings_number(&m->results[k], keys[0].p, 0);
-            break;
-        }
+    struct rw_lookup topics = {0};
+    for (int k = 0; m && k < m->n_results; k++) {
+        struct rw_health_topic *t = rw_health_find_topic(f, &topics, m->results[k].resource_name);
+        if (!t)
+            continue;
+        t->hides_settings = m->results[k].error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED;
+        t->is_being_restored =
+            rw_settings_are_restoring(&m->results[k]) && !rw_settings_are_mirroring(&m->results[k]);
+        t->weakenings = rw_weakenings_find(look_at_setting, &m->results[k]);
+        if (is_replicated(t))
+            t->in_sync_min = (int32_t)rw_settings_number(&m->results[k], keys[0].p, 0);
+    }
+    rw_lookup_deinit(&topics);
 }
 
 void rw_exam_topics(struct rw_examination *x, struct rw_health_facts *f)
@@ -118,11 +118,11 @@ void rw_exam_topics(struct rw_examination *x, struct rw_health_facts *f)
     for (int i = 0; i < x->cluster->n_topics; i++) {
         const struct rw_topic *t = x->cluster->topics[i];
         struct rw_meta_partition *states = rw_cli_replica_states(t, x->arena);
-        rw_cli_mark_moves(t->name, t->n_partitions, known.before, states);
-        rw_cli_mark_moves(t->name, t->n_partitions, known.after, states);
         f->topics[f->n_topics++] = (struct rw_health_topic){
             .name = t->name, .n_partitions = t->n_partitions, .partitions = states, .id = t->id};
     }
+    rw_cli_mark_moves(f, known.before);
+    rw_cli_mark_moves(f, known.after);
     ask_settings(x, f);
     for (int i = 0, asked = 0; i < f->n_topics && asked < RW_HEALTH_FINDINGS_MAX; i++)
         asked += ask_candidates(x, &f->topics[i]);

@@ -190,8 +190,7 @@ static bool ask_moves(struct inquiry *q)
     if (!m || m->error_code)
         return doubt(q, "the reassignments cannot be listed",
                      m ? rw_kerr_name(m->error_code) : q->x.client->err.text);
-    for (const struct rw_health_topic *t = f->topics; t < f->topics + f->n_topics; t++)
-        rw_cli_mark_moves(t->name, t->n_partitions, m, t->partitions);
+    rw_cli_mark_moves(f, m);
     return true;
 }
 

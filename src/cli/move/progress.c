@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include "admin/nodes.h"
 #include "base/human.h"
+#include "base/lookup.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "cli/move/survey.h"
 #include "client/admin/moves.h"
@@ -11,16 +13,66 @@
 typedef struct rw_describe_log_dirs_response sizes;
 typedef struct rw_list_partition_reassignments_response listing;
 
-/* Each broker is asked when it is first needed. */
+struct size_row {
+    struct rw_str topic;
+    struct rw_describe_log_dirs_response_partition *partition;
+};
+
+/* What one broker has told. It is asked when it is first needed. */
+struct node_sizes {
+    bool was_asked;
+    const sizes *told;
+    struct size_row *rows;
+    size_t n_rows;
+    struct rw_lookup by_partition;
+    /* Its response, narrowed to the move in hand. */
+    sizes narrowed;
+    struct rw_describe_log_dirs_response_dir dir;
+    struct rw_describe_log_dirs_response_topic topic;
+};
+
 struct looking {
     struct rw_cli_client *client;
     struct rw_arena *arena;
-    struct {
-        bool was_asked;
-        const sizes *told;
-    } * of_nodes;
+    struct node_sizes *of_nodes;
     int n_nodes;
+    struct rw_lookup_key move;
 };
+
+static struct rw_lookup_key partition_at(const void *rows, size_t i)
+{
+    const struct size_row *row = (const struct size_row *)rows + i;
+    return (struct rw_lookup_key){row->topic, row->partition->partition_index};
+}
+
+static void list_rows(struct node_sizes *of)
+{
+    size_t cap = 0;
+    for (int32_t d = 0; d < of->told->n_results; d++)
+        for (int32_t i = 0; i < of->told->results[d].n_topics; i++) {
+            const struct rw_describe_log_dirs_response_topic *t = &of->told->results[d].topics[i];
+            for (int32_t k = 0; k < t->n_partitions; k++) {
+                of->rows = rw_array_grow(of->rows, of->n_rows, &cap, sizeof(*of->rows));
+                of->rows[of->n_rows++] = (struct size_row){t->name, &t->partitions[k]};
+            }
+        }
+}
+
+/* rw_move_progress() searches the whole response, and every partition may be moving. */
+static const sizes *narrow(struct node_sizes *of, struct rw_lookup_key move)
+{
+    const struct rw_lookup_items all = {of->rows, of->n_rows, partition_at};
+    rw_lookup_extend(&of->by_partition, all);
+    const size_t i = rw_lookup_find(&of->by_partition, all, move);
+    of->topic.name = move.name;
+    of->topic.partitions = i < all.n ? of->rows[i].partition : NULL;
+    of->topic.n_partitions = i < all.n;
+    of->dir.topics = &of->topic;
+    of->dir.n_topics = 1;
+    of->dir.is_cordoned = of->told->n_results == 1 && of->told->results->is_cordoned;
+    of->narrowed = (sizes){.results = &of->dir, .n_results = 1};
+    return &of->narrowed;
+}
 
 static const sizes *sizes_of(void *arg, int32_t broker)
 {
@@ -30,13 +82,16 @@ static const sizes *sizes_of(void *arg, int32_t broker)
     void *response = NULL;
     if (!node || node - c->nodes >= l->n_nodes)
         return NULL;
-    __typeof__(l->of_nodes) of = &l->of_nodes[node - c->nodes];
+    struct node_sizes *of = &l->of_nodes[node - c->nodes];
     if (!of->was_asked &&
         rw_admin_ask_once(&l->client->admin, broker, rw_build_describe_disks(l->arena, false),
-                          &response) == RW_OK)
-        of->told = ((const sizes *)response)->error_code ? NULL : response;
+                          &response) == RW_OK &&
+        !((const sizes *)response)->error_code) {
+        of->told = response;
+        list_rows(of);
+    }
     of->was_asked = true;
-    return of->told;
+    return of->told ? narrow(of, l->move) : NULL;
 }
 
 static void take_move(struct looking *l, struct rw_str topic,
@@ -57,6 +112,7 @@ static void take_move(struct looking *l, struct rw_str topic,
     const struct rw_topic_partition *p = &t->partitions[m->index];
     struct rw_ids isr;
     rw_ids_set(&isr, p->isr, p->n_isr);
+    l->move = (struct rw_lookup_key){topic, m->index};
     m->progress =
         rw_move_progress(&(struct rw_move){topic, m->index, p->leader, listed->n_adding_replicas,
                                            isr.n, listed->adding_replicas, isr.id},
@@ -89,6 +145,10 @@ int rw_cli_moves_look(struct rw_cli_client *c, struct rw_arena *arena,
         for (int32_t i = 0; i < listed->topics[t].n_partitions; i++)
             take_move(&l, listed->topics[t].name, &listed->topics[t].partitions[i],
                       &moves.items[moves.n++]);
+    for (int i = 0; i < l.n_nodes; i++) {
+        rw_free(l.of_nodes[i].rows);
+        rw_lookup_deinit(&l.of_nodes[i].by_partition);
+    }
     qsort(moves.items, n, sizeof(*moves.items), by_partition);
     *ret_moves = moves;
     return RW_OK;
