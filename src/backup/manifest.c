@@ -27,6 +27,17 @@
 static const char *const fact_words[RW_FACT_KINDS] = {
     "topic", "default", "configured", "built-in", "committing", "left-out", "lost"};
 
+static struct rw_lookup_key first_word_at(const void *facts, size_t i)
+{
+    const struct rw_backup_fact *f = (const struct rw_backup_fact *)facts + i;
+    return (struct rw_lookup_key){{f->text, (int32_t)strcspn(f->text, " ")}, (int32_t)f->kind};
+}
+
+static struct rw_lookup_items facts_of(const struct rw_backup *b)
+{
+    return (struct rw_lookup_items){b->facts, b->n_facts, first_word_at};
+}
+
 int rw_backup_add_fact(struct rw_backup *b, enum rw_backup_fact_kind kind, const char *format, ...)
 {
     b->facts = rw_array_grow(b->facts, b->n_facts, &b->cap_facts, sizeof(*b->facts));
@@ -38,27 +49,33 @@ int rw_backup_add_fact(struct rw_backup *b, enum rw_backup_fact_kind kind, const
     if (n < 0 || n >= RW_FACT_BYTES || strchr(f->text, '\n'))
         return RW_E_TOO_BIG;
     f->kind = kind;
+    f->next = 0;
     b->n_facts++;
+    if (b->last_fact[kind])
+        b->facts[b->last_fact[kind] - 1].next = b->n_facts;
+    else
+        b->first_fact[kind] = b->n_facts;
+    b->last_fact[kind] = b->n_facts;
+    rw_lookup_extend(&b->facts_by_word, facts_of(b));
     return RW_OK;
 }
 
 const char *rw_backup_next_fact(const struct rw_backup *b, enum rw_backup_fact_kind kind,
                                 size_t *at)
 {
-    while (*at < b->n_facts)
-        if (b->facts[(*at)++].kind == kind)
-            return b->facts[*at - 1].text;
-    return NULL;
+    const size_t next = *at ? b->facts[*at - 1].next : b->first_fact[kind];
+    if (!next)
+        return NULL;
+    *at = next;
+    return b->facts[next - 1].text;
 }
 
 const char *rw_backup_fact_of(const struct rw_backup *b, enum rw_backup_fact_kind kind,
                               struct rw_str word)
 {
-    const char *text;
-    for (size_t at = 0; (text = rw_backup_next_fact(b, kind, &at));)
-        if (strncmp(text, word.p, (size_t)word.n) == 0 && text[word.n] == ' ')
-            return text + word.n + 1;
-    return NULL;
+    const size_t i =
+        rw_lookup_find(&b->facts_by_word, facts_of(b), (struct rw_lookup_key){word, (int32_t)kind});
+    return i < b->n_facts && b->facts[i].text[word.n] == ' ' ? b->facts[i].text + word.n + 1 : NULL;
 }
 
 int64_t rw_backup_base_of(const struct rw_backup_file *file)
@@ -81,18 +98,28 @@ void rw_backup_log_deinit(struct rw_backup_log *log)
     log->files = (struct rw_backup_files){0};
 }
 
+static struct rw_lookup_key log_name_at(const void *logs, size_t i)
+{
+    return (struct rw_lookup_key){.name = rw_str(((const struct rw_backup_log *)logs)[i].name)};
+}
+
+static struct rw_lookup_items logs_of(const struct rw_backup *b)
+{
+    return (struct rw_lookup_items){b->logs, b->n, log_name_at};
+}
+
 void rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *log)
 {
     b->logs = rw_array_grow(b->logs, b->n, &b->cap, sizeof(*b->logs));
     b->logs[b->n++] = *log;
+    rw_lookup_extend(&b->logs_by_name, logs_of(b));
 }
 
 const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char *name)
 {
-    for (size_t i = 0; i < b->n; i++)
-        if (strcmp(b->logs[i].name, name) == 0)
-            return &b->logs[i];
-    return NULL;
+    const size_t i =
+        rw_lookup_find(&b->logs_by_name, logs_of(b), (struct rw_lookup_key){.name = rw_str(name)});
+    return i < b->n ? &b->logs[i] : NULL;
 }
 
 void rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name)
@@ -114,6 +141,8 @@ void rw_backup_deinit(struct rw_backup *b)
     rw_free(b->logs);
     rw_free(b->files.at);
     rw_free(b->facts);
+    rw_lookup_deinit(&b->logs_by_name);
+    rw_lookup_deinit(&b->facts_by_word);
     *b = (struct rw_backup){0};
 }
 

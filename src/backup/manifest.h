@@ -28,6 +28,7 @@
 #include <stdint.h>
 #include "base/buf.h"
 #include "base/code.h"
+#include "base/lookup.h"
 #include "base/uuid.h"
 #include "log/datadir/inventory.h"
 
@@ -78,6 +79,7 @@ enum { RW_FACT_BYTES = 380 };
 struct rw_backup_fact {
     enum rw_backup_fact_kind kind;
     char text[RW_FACT_BYTES];
+    size_t next; /* of the same kind: its place plus one; 0: there is none */
 };
 
 struct rw_backup {
@@ -89,6 +91,9 @@ struct rw_backup {
     struct rw_backup_file users; /* users.h; without a name if there is none */
     struct rw_backup_fact *facts;
     size_t n_facts, cap_facts;
+    /* Kept by manifest.c, because there are as many logs and facts as partitions and topics. */
+    struct rw_lookup logs_by_name, facts_by_word;
+    size_t first_fact[RW_FACT_KINDS], last_fact[RW_FACT_KINDS]; /* as rw_backup_fact.next */
 };
 
 /* RW_E_TOO_BIG: the text does not fit, or is no single line. */

@@ -141,15 +141,12 @@ static bool needs_trimming(const struct rw_planned_topic *t)
 }
 
 /* To compare the copy's last record, or to commit an offset. */
-static bool needs_reading(const struct rw_saved_cluster *saved, const struct rw_planned_topic *t)
+static bool needs_reading(const struct rw_planned_topic *t)
 {
     for (int32_t i = 0; i < t->was->n_partitions; i++)
         if (t->is->ends[i] > t->is->starts[i])
             return true;
-    for (size_t i = 0; i < saved->n_positions; i++)
-        if (&saved->topics[saved->positions[i].topic] == t->was)
-            return true;
-    return false;
+    return t->groups > 0;
 }
 
 static bool needs_altering(const struct rw_mirror *m, const struct rw_planned_topic *t)
@@ -182,7 +179,7 @@ static int check_topic(struct rw_mirror *m, const struct rw_planned_topic *t,
                          needs_trimming(t));
     if (!rc) /* this request needs Read, as fetching and committing do */
         rc = try_request(m, rw_build_describe_producers(arena, &none, 1), "Read", name,
-                         needs_reading(saved, t));
+                         needs_reading(t));
     return rc ? rc : try_writing(m, name, arena);
 }
 

@@ -57,18 +57,29 @@ static void add_positions(struct rw_planning *p)
 
 /* ---- two moments ---- */
 
-/* NULL: there is none. The groups of `s` are sorted. */
+static int compare_positions(const struct rw_saved_position *a, const struct rw_saved_position *b)
+{
+    const int order = strcmp(a->group, b->group);
+    if (order || a->is_queue != b->is_queue)
+        return order ? order : a->is_queue - b->is_queue;
+    if (a->topic != b->topic)
+        return a->topic < b->topic ? -1 : 1;
+    return (a->partition > b->partition) - (a->partition < b->partition);
+}
+
+/* NULL: there is none. The positions of `s` are sorted. */
 static const struct rw_saved_position *find_position(const struct rw_saved_cluster *s,
                                                      const struct rw_saved_position *like,
-                                                     struct rw_uuid topic_id)
+                                                     const struct rw_saved_topic *topic)
 {
+    const struct rw_saved_topic *own = rw_saved_topic(s, topic->name);
+    if (!own || !rw_uuid_eq(own->id, topic->id))
+        return NULL;
     const struct rw_saved_position *all = s->positions;
-    for (size_t i = RW_BISECT(k, s->n_positions, strcmp(all[k].group, like->group) < 0);
-         i < s->n_positions && strcmp(all[i].group, like->group) == 0; i++)
-        if (!all[i].is_queue && all[i].partition == like->partition &&
-            rw_uuid_eq(s->topics[all[i].topic].id, topic_id))
-            return &all[i];
-    return NULL;
+    const struct rw_saved_position wanted = {like->group, .topic = (size_t)(own - s->topics),
+                                             .partition = like->partition};
+    const size_t at = RW_BISECT(i, s->n_positions, compare_positions(&all[i], &wanted) < 0);
+    return at < s->n_positions && compare_positions(&all[at], &wanted) == 0 ? &all[at] : NULL;
 }
 
 static void join_group(struct rw_planning *p, struct rw_saved_cluster *later, size_t first,
@@ -78,7 +89,7 @@ static void join_group(struct rw_planning *p, struct rw_saved_cluster *later, si
     for (size_t i = first, end = end_of_group(later, first); i < end; i++) {
         struct rw_saved_position *at = &later->positions[i];
         const struct rw_saved_position *was =
-            find_position(p->saved, at, later->topics[at->topic].id);
+            find_position(p->saved, at, &later->topics[at->topic]);
         stays_ahead |= !was;
         if (was && was->offset < at->offset) {
             at->offset = was->offset;

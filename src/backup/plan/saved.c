@@ -2,6 +2,7 @@
 #include "backup/plan/saved.h"
 
 #include "admin/restoring.h"
+#include "base/bisect.h"
 #include "base/text.h"
 #include "base/units.h"
 
@@ -52,10 +53,8 @@ int64_t rw_known_current_ms(struct rw_known_settings all)
 
 const struct rw_saved_topic *rw_saved_topic(const struct rw_saved_cluster *s, const char *name)
 {
-    for (size_t i = 0; i < s->n_topics; i++)
-        if (strcmp(s->topics[i].name, name) == 0)
-            return &s->topics[i];
-    return NULL;
+    const size_t at = RW_BISECT(i, s->n_topics, strcmp(s->topics[i].name, name) < 0);
+    return at < s->n_topics && strcmp(s->topics[at].name, name) == 0 ? &s->topics[at] : NULL;
 }
 
 struct rw_str rw_saved_setting(const struct rw_saved_cluster *s, const struct rw_saved_topic *t,

@@ -106,7 +106,7 @@ struct rw_saved_cluster {
     enum rw_saved_records records;
     const char *moment; /* of copied records: tells this state of the source from its others */
     int64_t time_ms;
-    struct rw_saved_topic *topics;
+    struct rw_saved_topic *topics;       /* sorted by name */
     struct rw_saved_position *positions; /* those of a group follow each other, and so by topic */
     size_t n_topics, n_positions;
     struct rw_known_settings defaults; /* that its topics inherited */

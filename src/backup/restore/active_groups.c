@@ -6,6 +6,7 @@
  */
 #include "backup/restore/steps.h"
 
+#include "base/lookup.h"
 #include "base/order.h"
 #include "client/admin/group_list.h"
 
@@ -19,20 +20,36 @@ static bool has_members(const struct rw_described_group *g)
     return g->state.n > 0 && !rw_str_is(g->state, "Empty") && !rw_str_is(g->state, "Dead");
 }
 
-/* The index of the first one. SIZE_MAX: the group has no saved offsets. */
-static size_t find_saved_offsets(const struct rw_restore *r, const char *group)
+struct saved_groups {
+    const struct rw_restore *restore; /* may be NULL */
+    struct rw_lookup positions;
+};
+
+static struct rw_lookup_key group_at(const void *positions, size_t i)
 {
-    for (size_t i = 0; r && i < r->saved.n_positions; i++)
-        if (strcmp(r->saved.positions[i].group, group) == 0)
-            return i;
-    return SIZE_MAX;
+    return (struct rw_lookup_key){
+        .name = rw_str(((const struct rw_saved_position *)positions)[i].group)};
+}
+
+/* The index of the first one. SIZE_MAX: the group has no saved offsets. */
+static size_t find_saved_offsets(struct saved_groups *s, const char *group)
+{
+    if (!s->restore)
+        return SIZE_MAX;
+    const struct rw_lookup_items all = {s->restore->saved.positions, s->restore->saved.n_positions,
+                                        group_at};
+    rw_lookup_extend(&s->positions, all);
+    const size_t i =
+        rw_lookup_find(&s->positions, all, (struct rw_lookup_key){.name = rw_str(group)});
+    return i < all.n ? i : SIZE_MAX;
 }
 
 /* A topic that an earlier run has closed is no reason to leave other topics unfinished. */
-static enum conflict conflict_with(const struct rw_restore *r, const struct rw_described_group *g)
+static enum conflict conflict_with(struct saved_groups *s, const struct rw_described_group *g)
 {
+    const struct rw_restore *r = s->restore;
     bool commits = false, closes = false;
-    for (size_t i = find_saved_offsets(r, g->name); r && i < r->saved.n_positions; i++) {
+    for (size_t i = find_saved_offsets(s, g->name); r && i < r->saved.n_positions; i++) {
         const struct rw_saved_position *p = &r->saved.positions[i];
         if (strcmp(p->group, g->name) != 0)
             break;
@@ -48,7 +65,8 @@ static enum conflict conflict_with(const struct rw_restore *r, const struct rw_d
 }
 
 /* Returns the worst conflict, or a result code. */
-static int find_conflicts(struct rw_restore *r, struct rw_arena *arena, struct rw_buf *names)
+static int find_conflicts(struct rw_restore *r, struct saved_groups *own,
+                          struct saved_groups *newer, struct rw_arena *arena, struct rw_buf *names)
 {
     struct rw_client_err *err = rw_restore_err(r);
     struct rw_group_list all = {0};
@@ -62,13 +80,13 @@ static int find_conflicts(struct rw_restore *r, struct rw_arena *arena, struct r
     for (int i = 0; i < all.n; i++) {
         struct rw_described_group *d = &all.groups[i];
         struct rw_remote_group g = {all.cluster, d->name, d->coordinator, .is_brief = true};
-        if (!has_members(d) || (find_saved_offsets(r, g.name) == SIZE_MAX &&
-                                find_saved_offsets(r->newer, g.name) == SIZE_MAX))
+        if (!has_members(d) || (find_saved_offsets(own, g.name) == SIZE_MAX &&
+                                find_saved_offsets(newer, g.name) == SIZE_MAX))
             continue;
         /* After any other failure it counts as listed, without committed offsets. */
         if (rw_remote_group_describe(&g, arena, d, err) == RW_E_CANCELED)
             return RW_E_CANCELED;
-        const int conflict = (int)rw_max(conflict_with(r, d), conflict_with(r->newer, d));
+        const int conflict = (int)rw_max(conflict_with(own, d), conflict_with(newer, d));
         if (conflict != NO_CONFLICT && ++n <= NAMED_MAX)
             rw_buf_printf(names, "%s%s", n > 1 ? ", " : "", g.name);
         worst = (int)rw_max(worst, conflict);
@@ -85,7 +103,10 @@ int rw_restore_check_groups(struct rw_restore *r)
     struct rw_buf names = {0};
     if (r->saved.n_positions == 0 && !(r->newer && r->newer->saved.n_positions > 0))
         return RW_OK;
-    int rc = find_conflicts(r, &arena, &names);
+    struct saved_groups own = {.restore = r}, newer = {.restore = r->newer};
+    int rc = find_conflicts(r, &own, &newer, &arena, &names);
+    rw_lookup_deinit(&own.positions);
+    rw_lookup_deinit(&newer.positions);
     if (rc == STALLS_PRODUCERS && r->args.replaces)
         rc = rw_admin_refuse(a, RW_E_EXISTS,
                              "stop their consumers and run the command again; a killed or static "

@@ -90,11 +90,9 @@ static void release_topic(struct rw_restore *r, struct rw_topic_copy *t, int cod
 static void show_progress(const struct rw_restore *r)
 {
     const struct rw_restore_caller *caller = r->caller;
-    int64_t total = 0;
-    for (size_t i = 0; i < r->plan.n_topics; i++)
-        total += r->plan.topics[i].offsets;
     if (caller->tell_progress)
-        caller->tell_progress(caller->admin->tell_arg, caller->copiers->progress, total);
+        caller->tell_progress(caller->admin->tell_arg, caller->copiers->progress,
+                              r->planned_offsets);
 }
 
 /* Only the first failure counts, and stops the other copiers. */

@@ -1,8 +1,11 @@
 /* Chooses a state in the bucket, and makes a saved cluster of it. */
 #include "backup/restore/steps.h"
 
+#include <stdlib.h>
+#include "base/bisect.h"
 #include "base/datetime.h"
 #include "base/order.h"
+#include "base/text.h"
 #include "meta/tiering.h"
 
 /* ---- as a saved cluster ---- */
@@ -32,15 +35,13 @@ static void load_group(struct rw_restore *r, const struct rw_cold_state_group *w
 {
     struct rw_saved_cluster *s = &r->saved;
     const char *group = rw_arena_cstr(&r->arena, was->group_id);
-    size_t topic = 0;
     for (int32_t i = 0; i < was->n_offsets; i++) {
         const struct rw_cold_state_offset *o = &was->offsets[i];
-        if (i == 0 || !rw_str_eq(o->topic, o[-1].topic))
-            for (topic = 0; topic < s->n_topics && !rw_str_is(o->topic, s->topics[topic].name);)
-                topic++;
+        const size_t topic =
+            RW_BISECT(k, s->n_topics, rw_text_compare(rw_str(s->topics[k].name), o->topic) < 0);
         const char *metadata = rw_arena_cstr(&r->arena, o->metadata);
-        if (topic < s->n_topics && o->partition >= 0 &&
-            o->partition < s->topics[topic].n_partitions && o->offset >= 0)
+        if (topic < s->n_topics && rw_str_is(o->topic, s->topics[topic].name) &&
+            o->partition >= 0 && o->partition < s->topics[topic].n_partitions && o->offset >= 0)
             s->positions[s->n_positions++] = (struct rw_saved_position){
                 group, false, topic, o->partition, o->offset, .metadata = metadata};
     }
@@ -66,6 +67,12 @@ static void load_acls_and_quotas(struct rw_restore *r, const struct rw_cold_stat
     }
 }
 
+static int by_name(const void *left, const void *right)
+{
+    const struct rw_saved_topic *a = left, *b = right;
+    return strcmp(a->name, b->name);
+}
+
 static void load_saved(struct rw_restore *r)
 {
     const struct rw_cold_state *s = &r->state.is;
@@ -84,6 +91,7 @@ static void load_saved(struct rw_restore *r)
     for (int32_t i = 0; i < s->n_topics; i++)
         if (r->args.n_topics == 0 || rw_restore_names(&r->args, s->topics[i].name))
             load_topic(r, &s->topics[i]);
+    qsort(r->saved.topics, r->saved.n_topics, sizeof(*r->saved.topics), by_name);
     for (int32_t i = 0; i < s->n_groups; i++)
         load_group(r, &s->groups[i]);
 }

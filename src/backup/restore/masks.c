@@ -42,12 +42,26 @@ static int add_described(struct rw_restore *r, const char *topic, struct rw_buf 
     return RW_OK;
 }
 
+/* By its name in the cluster, which is the saved one with the suffix, except for an audit topic.
+ * Returns plan.n_topics if there is none. */
+static size_t find_planned(struct rw_restore *r, const char *topic)
+{
+    const int32_t n = rw_str(topic).n - (int32_t)(r->args.suffix ? strlen(r->args.suffix) : 0);
+    const struct rw_saved_topic *was =
+        n > 0 ? rw_saved_topic(&r->saved, rw_arena_cstr(&r->arena, (struct rw_str){topic, n}))
+              : NULL;
+    size_t at = was ? (size_t)(was - r->saved.topics) : r->plan.n_topics;
+    if (at < r->plan.n_topics && strcmp(r->plan.topics[at].is->name, topic) == 0)
+        return at;
+    for (at = 0; at < r->plan.n_topics && strcmp(r->plan.topics[at].is->name, topic) != 0;)
+        at++;
+    return at;
+}
+
 /* Adds the fields and the patterns that a topic has once it is closed. */
 static int add_settings(struct rw_restore *r, const char *topic, struct rw_buf texts[2])
 {
-    size_t at = 0;
-    while (at < r->plan.n_topics && strcmp(r->plan.topics[at].is->name, topic) != 0)
-        at++;
+    const size_t at = find_planned(r, topic);
     if (at == r->plan.n_topics)
         return add_described(r, topic, texts);
     for (size_t i = 0; i < RW_COUNT(keys); i++)

@@ -8,6 +8,9 @@ static int make_plan(struct rw_restore *r)
     if (rc)
         return rc;
     rw_restore_plan(&r->saved, &r->present, &r->args, &r->arena, &r->plan);
+    r->planned_offsets = 0;
+    for (size_t i = 0; i < r->plan.n_topics; i++)
+        r->planned_offsets += r->plan.topics[i].offsets;
     return r->plan.refusal.code ? rw_admin_refuse(r->caller->admin, r->plan.refusal.code,
                                                   r->plan.refusal.hint, "%s", r->plan.refusal.text)
                                 : RW_OK;

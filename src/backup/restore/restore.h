@@ -47,6 +47,7 @@ struct rw_restore {
     struct rw_saved_cluster saved;
     struct rw_present_cluster present;
     struct rw_restore_plan plan;
+    int64_t planned_offsets;          /* of all the plan's topics, for the progress */
     struct rw_restored_topic *topics; /* one for each saved topic */
     const char *audit_topic;          /* of the cluster; NULL: it has none, or that is not known */
     bool has_checked_user;

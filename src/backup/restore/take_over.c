@@ -15,6 +15,7 @@
 
 #include <inttypes.h>
 #include "base/datetime.h"
+#include "base/lookup.h"
 #include "base/order.h"
 #include "client/admin/configure.h"
 
@@ -96,13 +97,22 @@ static int check_gone(struct rw_restore *r, const struct rw_bucket_state *state)
         rw_time_format(overdue, overdue_ms));
 }
 
+static struct rw_lookup_key topic_name_at(const void *topics, size_t i)
+{
+    return (struct rw_lookup_key){.name = ((const struct rw_cold_state_topic *)topics)[i].name};
+}
+
 static bool share_a_topic(const struct rw_cold_state *a, const struct rw_cold_state *b)
 {
-    for (int32_t i = 0; i < a->n_topics; i++)
-        for (int32_t k = 0; k < b->n_topics; k++)
-            if (rw_str_eq(a->topics[i].name, b->topics[k].name))
-                return true;
-    return false;
+    const struct rw_lookup_items all = {a->topics, (size_t)rw_max(a->n_topics, 0), topic_name_at};
+    struct rw_lookup names = {0};
+    bool do_share = false;
+    rw_lookup_extend(&names, all);
+    for (int32_t i = 0; !do_share && i < b->n_topics; i++)
+        do_share =
+            rw_lookup_find(&names, all, (struct rw_lookup_key){.name = b->topics[i].name}) < all.n;
+    rw_lookup_deinit(&names);
+    return do_share;
 }
 
 /* The objects may have been taken over before, by a cluster that lives. */

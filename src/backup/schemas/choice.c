@@ -1,6 +1,8 @@
 /* See choice.h. A chosen subject is marked in the `walk` of its first version. */
 #include "backup/schemas/choice.h"
 
+#include "base/assert.h"
+#include "base/buf.h"
 #include "base/text.h"
 
 int rw_schema_choice_begin(struct rw_schema_choice *c, const struct rw_schema_set *from)
@@ -44,12 +46,14 @@ static bool ends_with(struct rw_str name, const char *ending)
 
 void rw_schema_choice_add_topic(struct rw_schema_choice *c, const char *topic)
 {
-    const struct rw_subject *subject;
-    for (size_t at = 0; (subject = rw_map_next(&c->all.by_name, &at));) {
-        struct rw_str rest = subject->name;
-        if (rw_text_skip(&rest, topic) && (rw_str_is(rest, "-key") || rw_str_is(rest, "-value")))
-            add_subject(c, subject);
+    static const char *const endings[] = {"-key", "-value"};
+    struct rw_buf name = {0};
+    for (size_t i = 0; i < RW_COUNT(endings); i++) {
+        rw_buf_clear(&name);
+        rw_buf_printf(&name, "%s%s", topic, endings[i]);
+        add_subject(c, rw_subjects_find(&c->all, rw_str(rw_buf_cstr(&name))));
     }
+    rw_buf_deinit(&name);
 }
 
 void rw_schema_choice_add_unbound(struct rw_schema_choice *c)

@@ -4,6 +4,7 @@
 
 #include "backup/ask.h"
 #include "base/bisect.h"
+#include "base/text.h"
 
 enum { WITH_STABLE = 7 }; /* of OffsetFetch; it is also the last version for one group */
 
@@ -128,9 +129,11 @@ int64_t rw_listed_offset(const struct rw_group_list *all, const char *group, con
 static bool reads_wanted_topic(const struct rw_source *s, const struct rw_group_list *all,
                                struct rw_str group)
 {
-    for (int i = 0; s->args->n_topics > 0 && i < all->n; i++) {
+    for (size_t i =
+             RW_BISECT(k, (size_t)all->n, rw_text_compare(rw_str(all->groups[k].name), group) < 0);
+         i < (size_t)all->n && rw_str_is(group, all->groups[i].name); i++) {
         const struct rw_described_group *g = &all->groups[i];
-        for (int k = 0; rw_str_is(group, g->name) && k < g->partitions.n; k++)
+        for (int k = 0; k < g->partitions.n; k++)
             if (rw_restore_names(s->args, rw_str(g->partitions.v[k].topic)))
                 return true;
     }

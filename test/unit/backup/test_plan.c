@@ -403,7 +403,7 @@ static void positions_go_back_where_a_topic_is_only_in_the_earlier_source(void *
 {
     (void)state;
     begin(RW_RECORDS_ARE_COPIED);
-    struct rw_saved_topic topics[] = {m.was, {.name = "output"}};
+    struct rw_saved_topic topics[] = {m.was, {.name = "written"}};
     struct rw_saved_position newer[] = {{"g", .offset = 20}, {"young", .offset = 30}};
     struct rw_saved_cluster later = {
         .topics = topics, .n_topics = 1, .positions = newer, .n_positions = 2};
