@@ -60,6 +60,7 @@ def _():
     same([("NONE", 0)] * 1000, of_each(b, "t", range(1000), -2))
     same([("NONE", -1)] * 1000, of_each(b, "t", range(1000), 0))
     same(("NONE", b""), b.fetch_batches("t", 999))
+    same([("NONE", 0)] * 2, [b.delete_records("t", 998, offset) for offset in (0, -1)])
     same(([], []), (b.open_logs(), b.directories()))
     for how in (signal.SIGTERM, signal.SIGKILL, signal.SIGTERM):
         b.restart(how)
@@ -70,7 +71,7 @@ def _():
     same([], b.directories())
 
 
-@scenario("an idle log is closed, and opened again by who writes and who reads; numbers go on")
+@scenario("an idle log is closed, and can be written and read again; numbers go on")
 def _():
     b = Resting()
     b.create("t", 30)

@@ -122,6 +122,15 @@ static int16_t advance_log_start(struct rw_partition *p, int64_t offset)
     return rc ? rw_kerr_from_code(rc) : (int16_t)RW_KERR_NONE;
 }
 
+/* Opening a log that has nothing to delete would also create the files of an empty one. */
+static bool deletion_needs_no_log(struct rw_fan *fan, struct rw_fan_item *i)
+{
+    (void)fan;
+    const struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
+    const int64_t offset = item->offset == -1 ? i->partition->part.high_watermark : item->offset;
+    return item->damage.below <= 0 && offset <= rw_shared_start(i->partition);
+}
+
 static void deletion_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
 {
     (void)fan;
@@ -241,6 +250,7 @@ static void deletion_done_here(struct rw_fan *fan)
 static void deletion_begin(struct rw_fan *fan)
 {
     fan->finish = deletion_done_here;
+    fan->rests = deletion_needs_no_log;
     rw_fan_each(fan, deletion_on_shard, NULL, deletion_fill_row);
 }
 

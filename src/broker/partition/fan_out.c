@@ -105,6 +105,11 @@ void rw_fan_leg_done(struct rw_shard *owner, struct rw_fan_leg *leg)
     rw_shard_send(leg->fan->req->shard, &leg->go);
 }
 
+static struct rw_fan_item *first_in_window(const struct rw_fan_leg *leg)
+{
+    return leg->window.from ? leg->window.from : leg->first;
+}
+
 static void read_work(struct rw_job *job)
 {
     struct rw_fan_leg *leg = RW_CONTAINER(job, struct rw_fan_leg, job);
@@ -114,7 +119,7 @@ static void read_work(struct rw_job *job)
 static void read_done(struct rw_job *job)
 {
     struct rw_fan_leg *leg = RW_CONTAINER(job, struct rw_fan_leg, job);
-    for (struct rw_fan_item *i = leg->first; i; i = i->next) {
+    for (struct rw_fan_item *i = first_in_window(leg); i != leg->window.to; i = i->next) {
         if (!i->reads)
             continue;
         i->reads = false;
@@ -130,7 +135,7 @@ void rw_fan_leg_read(struct rw_shard *owner, struct rw_fan_leg *leg,
                      void (*then)(struct rw_shard *owner, struct rw_fan_leg *leg))
 {
     RW_ASSERT(!leg->reading && !leg->answered);
-    for (struct rw_fan_item *i = leg->first; i; i = i->next)
+    for (struct rw_fan_item *i = first_in_window(leg); i != leg->window.to; i = i->next)
         if (i->reads)
             rw_partition_hold(i->partition);
     leg->read = read;
@@ -144,7 +149,7 @@ static void stop_waiting_for_logs(struct rw_timer *t)
 {
     struct rw_fan_leg *leg = RW_CONTAINER(t, struct rw_fan_leg, patience);
     rw_timer_stop(leg->owner->loop, t);
-    for (struct rw_fan_item *i = leg->first; leg->waking > 0; i = i->next)
+    for (struct rw_fan_item *i = first_in_window(leg); leg->waking > 0; i = i->next)
         if (i->opener.wake) {
             i->opener.wake = NULL;
             rw_list_remove(&i->opener.link);
@@ -167,7 +172,7 @@ bool rw_fan_leg_open(struct rw_fan_leg *leg,
 {
     RW_ASSERT(!leg->reading && !leg->answered);
     leg->then = then;
-    for (struct rw_fan_item *i = leg->first; i; i = i->next) {
+    for (struct rw_fan_item *i = first_in_window(leg); i != leg->window.to; i = i->next) {
         if (!i->reads)
             continue;
         i->partition->used = true;
@@ -242,7 +247,7 @@ void rw_fan_start(struct rw_fan *f, int64_t timeout_us)
 
 static void each_look(struct rw_fan_leg *leg)
 {
-    for (struct rw_fan_item *i = leg->first; i; i = i->next)
+    for (struct rw_fan_item *i = first_in_window(leg); i != leg->window.to; i = i->next)
         if (i->reads)
             leg->fan->look(leg->fan, i);
 }
@@ -294,6 +299,7 @@ static void each_next(struct rw_shard *owner, struct rw_fan_leg *leg)
 
 static void each_some(struct rw_shard *owner, struct rw_fan_leg *leg)
 {
+    leg->window.from = leg->window.to = leg->next;
     if (!leg->next) {
         rw_fan_leg_done(owner, leg);
         return;
@@ -302,6 +308,7 @@ static void each_some(struct rw_shard *owner, struct rw_fan_leg *leg)
     for (struct rw_fan_item *i = leg->next; i && n < RW_FAN_OPENS; i = i->next) {
         i->reads = !i->worked && rw_fan_resolve(owner, i) && needs_log(leg->fan, i);
         n += !i->worked;
+        leg->window.to = i->next;
     }
     leg->woke = false;
     if (!rw_fan_leg_open(leg, each_next))
@@ -316,11 +323,12 @@ static void each_work(struct rw_shard *owner, struct rw_fan_leg *leg)
 
 static void each_opened(struct rw_waiter *w);
 
-static void each_run(struct rw_shard *owner, struct rw_fan_leg *leg)
+/* Goes on at leg->next. A log that begins to recover behind it gets its error at once. */
+static void await_recoveries(struct rw_shard *owner, struct rw_fan_leg *leg)
 {
     rw_list_init(&leg->opening.link);
-    for (struct rw_fan_item *i = leg->first; i; i = i->next) {
-        struct rw_partition *p = rw_partition_find(owner, i->topic_id, i->index);
+    for (; leg->next; leg->next = leg->next->next) {
+        struct rw_partition *p = rw_partition_find(owner, leg->next->topic_id, leg->next->index);
         if (!p || !rw_partition_is_recovering(p))
             continue;
         leg->opening.wake = each_opened;
@@ -333,7 +341,13 @@ static void each_run(struct rw_shard *owner, struct rw_fan_leg *leg)
 static void each_opened(struct rw_waiter *w)
 {
     struct rw_fan_leg *leg = RW_CONTAINER(w, struct rw_fan_leg, opening);
-    each_run(leg->owner, leg);
+    await_recoveries(leg->owner, leg);
+}
+
+static void each_run(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    leg->next = leg->first;
+    await_recoveries(owner, leg);
 }
 
 static void each_halt(struct rw_shard *owner, struct rw_fan_leg *leg)

@@ -49,6 +49,10 @@ struct rw_fan_leg {
     bool woke;
     struct rw_timer patience;
     struct rw_fan_item *next; /* of rw_fan_each(): all before it are done */
+    /* The items that rw_fan_each() is working on; `to` is excluded. `from` NULL: all. */
+    struct {
+        struct rw_fan_item *from, *to;
+    } window;
 };
 
 struct rw_fan {
