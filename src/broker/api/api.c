@@ -6,7 +6,10 @@
 void rw_api_no_memory(struct rw_request *req)
 {
     rw_diag(req->shard->env->diag, RW_WARN, "api", "closed: out of memory for an answer",
-            rw_kv_str("peer", rw_conn_peer(req->conn)->text), rw_kv_str("api", req->api->name));
+            rw_kv_str("peer", rw_conn_peer(req->conn)->text), rw_kv_str("api", req->api->name),
+            rw_kv_int("limit_bytes", (int64_t)req->arena.limit),
+            rw_kv_str("hint", "if the response exceeds that limit, name fewer topics, partitions "
+                              "or groups in one request"));
     req->close_after = true;
     rw_request_done(req);
 }

@@ -32,8 +32,9 @@ static bool is_asked(const struct rw_describe_configs_request_resource *in, cons
 {
     if (in->n_configuration_keys <= 0)
         return !(flags & RW_CONFIG_UNLISTED);
+    const struct rw_str key = rw_str(name);
     for (int32_t i = 0; i < in->n_configuration_keys; i++)
-        if (rw_str_is(in->configuration_keys[i], name))
+        if (rw_str_eq(in->configuration_keys[i], key))
             return true;
     return false;
 }
@@ -328,6 +329,13 @@ static bool is_this_broker(const struct rw_request *req, struct rw_str name)
     return rw_str_is(name, id);
 }
 
+/* What remains is enough for any one resource, and for the rest of the request's way. */
+static bool is_near_limit(const struct rw_request *req)
+{
+    enum { RESERVE_BYTES = 4 << 20 };
+    return req->arena.limit > 0 && req->arena.used + RESERVE_BYTES > req->arena.limit;
+}
+
 static bool describe(struct rw_request *req, const struct rw_describe_configs_request_resource *in,
                      resource_out *out)
 {
@@ -336,6 +344,10 @@ static bool describe(struct rw_request *req, const struct rw_describe_configs_re
     out->error_message = RW_STR_NULL;
     out->resource_type = in->resource_type;
     out->resource_name = in->resource_name;
+    if (is_near_limit(req)) {
+        refuse(out, RW_KERR_INVALID_REQUEST, "The response is too large: describe fewer resources");
+        return true;
+    }
     if (in->resource_type == RW_API_RESOURCE_TOPIC) {
         t = rw_meta_topic(rw_api_meta(req), in->resource_name);
         if (t)

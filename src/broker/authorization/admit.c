@@ -1,5 +1,6 @@
 /* Between the pipeline and a handler: rights, then quotas; and the last word on the answer. */
 #include "broker/connection/party.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
 #include "broker/peer/peer.h"
 #include "broker/authorization/admission.h"
@@ -109,8 +110,20 @@ bool rw_rights_check(struct rw_request *req, rw_rights *needs)
     return !req->close_after;
 }
 
+/* A request may be about everything that the cluster has, so its memory limit grows with that. It
+ * still stops a request that names the same thing a million times. */
+static void raise_memory_limit(struct rw_request *req)
+{
+    enum { TOPIC_BYTES = 8 << 10, PARTITION_BYTES = 1 << 10 };
+    const struct rw_meta *meta = req->shard->view ? &req->shard->view->meta : NULL;
+    if (meta)
+        req->arena.limit = req->shard->conns->limits->arena_bytes_max +
+                           meta->by_id.n * TOPIC_BYTES + meta->n_partitions * PARTITION_BYTES;
+}
+
 void rw_api_admit(struct rw_request *req, const struct rw_handler_row *row)
 {
+    raise_memory_limit(req);
     if (rw_party_is_claimed(req) && row->needs != rw_needs_nothing && /* so it has logged in */
         rw_has_on_cluster(req, RW_OP_CLUSTER_ACTION))
         rw_party_grant(req);

@@ -21,6 +21,7 @@ struct rw_call *rw_call_new(struct rw_conns *conns)
         conns->free_calls = call->next_free;
         conns->n_free_calls--;
         struct rw_arena arena = call->req.arena;
+        arena.limit = conns->limits->arena_bytes_max; /* admission raises it */
         *call = (struct rw_call){.req.arena = arena};
         rw_list_init(&call->patient);
         return call;
