@@ -28,6 +28,8 @@ struct rw_slice rw_source_key(struct rw_source_key *room, const struct rw_search
 
 int64_t rw_source_start(const struct rw_search_source *source)
 {
+    if (!source->log)
+        return source->copy.start;
     return source->fetched ? source->fetched->view->start : rw_log_start(source->log);
 }
 
@@ -90,9 +92,30 @@ static int find_block(struct rw_batches *r)
     return rc;
 }
 
+static int find_in_copy(struct rw_batches *r)
+{
+    const struct rw_log_copy *copy = &r->source->copy;
+    struct rw_batch b;
+    size_t at = 0;
+    rw_batches_release(r);
+    r->at = r->at > copy->start ? r->at : copy->start;
+    if (r->at >= copy->end || r->at >= r->to) {
+        r->at = r->to;
+        return RW_OK;
+    }
+    while (!rw_batch_decode(copy->batches.p + at, copy->batches.n - at, &b) &&
+           rw_batch_last_offset(&b) < r->at)
+        at += rw_batch_size(&b);
+    rw_buf_clear(&r->stored);
+    rw_buf_add(&r->stored, copy->batches.p + at, copy->batches.n - at);
+    return r->stored.failed ? RW_E_NOMEM : RW_OK;
+}
+
 static int find_range(struct rw_batches *r)
 {
     struct rw_log *log = r->source->log;
+    if (!log)
+        return find_in_copy(r);
     if (r->source->fetched && r->at < rw_log_start(log))
         return find_block(r);
     rw_batches_release(r);

@@ -5,16 +5,23 @@
 #include "log/write/txn.h"
 #include "search/cache.h"
 
+/* All batches of a log, in memory and checked: without gaps or transactions. */
+struct rw_log_copy {
+    struct rw_slice batches;
+    int64_t start, end;
+};
+
 /* One partition, for as long as a job works on it. */
 struct rw_search_source {
     const struct rw_env *env;
     struct rw_cache *cache;
-    struct rw_log *log;
+    struct rw_log *log; /* NULL: `copy` stands in for it. Such a source has no stripes */
     struct rw_str topic;
     struct rw_uuid topic_id;
     int32_t partition;
     struct rw_fetched *fetched;   /* NULL: what lies below the log's own start is deleted */
     struct rw_decoding *decoding; /* NULL: records are taken as they are stored */
+    struct rw_log_copy copy;
 };
 
 /* What lies below it is deleted. */

@@ -91,14 +91,20 @@ int rw_detect_by_records(const struct rw_search_source *source, int64_t from, in
     return rc;
 }
 
+static int64_t end_of(const struct rw_search_source *source)
+{
+    return source->log ? rw_log_end(source->log) : source->copy.end;
+}
+
 /* 1, 0 or an error. */
 static int first_batch_names_schema(const struct rw_search_source *source, int64_t start)
 {
-    const struct rw_search_source stored = {.env = source->env, .log = source->log};
+    const struct rw_search_source stored = {
+        .env = source->env, .log = source->log, .copy = source->copy};
     struct rw_batches batches = {0};
     struct rw_record raw;
     struct rw_framed framed;
-    rw_batches_seek(&batches, &stored, start, rw_log_end(source->log));
+    rw_batches_seek(&batches, &stored, start, end_of(source));
     int rc = rw_batches_next(&batches);
     if (rc == 1 && (rc = rw_batches_unpack(&batches, false)) == RW_OK)
         while (!rc && rw_batches_record(&batches, &raw))
@@ -110,10 +116,10 @@ static int first_batch_names_schema(const struct rw_search_source *source, int64
 /* Subjects need not be named after their topics, and a copy that loads has none yet. */
 static int take_sample(const struct rw_search_source *source)
 {
-    const int64_t start = rw_log_start(source->log);
+    const int64_t start = source->log ? rw_log_start(source->log) : source->copy.start;
     struct rw_source_key room;
     const struct rw_slice key = rw_source_key(&room, source, RW_CACHE_SAMPLE, start, start, 0);
-    if (start >= rw_log_end(source->log))
+    if (start >= end_of(source))
         return 0;
     struct rw_cached *cached = source->cache ? rw_cache_get(source->cache, key) : NULL;
     const int rc = cached ? cached->p[0] : first_batch_names_schema(source, start);

@@ -12,6 +12,7 @@ search_lib = static_library('rw_search',
   'index/stripe.c', 'index/build.c', 'index/of_object.c', 'index/catalog.c', 'index/backlog.c', 'index/dictionary_read.c', 'index/candidates.c',
   'run/run.c', 'run/targets.c', 'run/task.c', 'run/survey.c', 'run/spans.c', 'run/counts.c', 'run/scan.c', 'run/guess.c',
   'run/read_rows.c', 'run/context.c', 'run/page.c', 'run/output.c', 'run/read_groups.c', 'run/totals.c', 'run/sketch.c',
+  'run/small.c',
   'run/split.c', 'run/sum.c', 'run/distinct.c', 'run/having.c', 'run/read_ahead.c', 'run/explain.c', 'run/share.c',
   include_directories: inc, dependencies: search_deps)
 search = declare_dependency(link_with: search_lib, include_directories: inc, dependencies: search_deps)

@@ -82,7 +82,7 @@ def _():
         write(b, "big-logs", lines(3000))
         patiently(lambda: stripes(b), "indexed without a search")
         since = int(time.time() * 1000) + 1
-        patiently(lambda: found_and_visited(since) == (0, 0), "both are left alone")
+        patiently(lambda: found_and_visited(since) == (0, 1), "only the small one is read")
         same("", b.try_rollway("search", "-t", "big-logs", f"_time:>={since}").stderr)
         patiently(lambda: time.time() * 1000 > since + 20, "the clock has moved on")
         same((2, 2), found_and_visited(since - 3600000))

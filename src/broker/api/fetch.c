@@ -155,8 +155,18 @@ static void drop_frame(struct rw_request *req)
     rw_request_drop_frame(req);
 }
 
+/* Together, half of what is missing. */
+static int64_t slack_of_each(struct rw_fetch *f)
+{
+    int64_t n_items = 0;
+    for (int s = 0; s < f->fan.req->shard->broker->n_shards; s++)
+        n_items += f->watches[s] ? (int64_t)f->watches[s]->n_items : 0;
+    return (f->min_bytes - atomic_load(&f->found)) / (2 * rw_max(n_items, 1));
+}
+
 static void send_legs(struct rw_fetch *f, int64_t wait_us)
 {
+    f->first_slack = slack_of_each(f);
     f->wait = f->fan.first_ends = wait_us > 0;
     if (f->wait)
         drop_frame(f->fan.req);

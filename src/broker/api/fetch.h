@@ -5,6 +5,7 @@
 #include "broker/api/api.h"
 #include "broker/cold/view.h"
 #include "broker/partition/fan_out.h"
+#include "broker/partition/small_log.h"
 #include "log/write/txn.h"
 
 struct rw_fetch_positions {
@@ -48,6 +49,8 @@ struct rw_fetch_item {
     bool is_unchecked; /* whether it is could not be said without the log's files */
     bool is_cold;      /* its offset lies below the segments */
     bool is_loading;   /* and the cache does not have it yet */
+    bool is_closed;    /* a job reads its log without opening it */
+    bool needs_log;    /* that has failed */
     bool is_throttled; /* a follower that catches up, and may have so many bytes now: */
     int64_t credit;
     int32_t nearer; /* the replica that this consumer should read from; -1: this one */
@@ -56,12 +59,15 @@ struct rw_fetch_item {
     int64_t diverging_end;
     struct rw_fetch_positions at;
     int64_t readable;            /* the first offset that this client may not have */
-    struct rw_log_range range;   /* file NULL: nothing */
+    struct rw_log_range range;   /* n 0: nothing */
+    struct rw_small_log closed;  /* if is_closed */
+    uint8_t *copy;               /* of that log; owns range.bytes */
     struct rw_txn_index aborted; /* read_committed: the transactions to skip in it */
     struct rw_cold_view cold;    /* while a job reads for it */
     size_t warm;                 /* so many bytes of it are in the page cache */
     /* While the request waits for min_bytes: so many lay below this offset. 0: not measured. */
     int64_t measured_to, measured_bytes;
+    int64_t slack; /* so many more may come before it is measured again */
 };
 
 /* The items that lie on one shard; fetch_watch.c. */
@@ -102,8 +108,10 @@ struct rw_fetch {
     int16_t version;
     int32_t max_bytes, min_bytes;
     int64_t began_us, deadline_us;
-    /* In all partitions. Owners add to it; the one who makes it enough ends the wait. */
+    /* The measured bytes and the slack of all items. Owners add to it; the one who makes it enough
+     * ends the round. */
     _Atomic int64_t found;
+    int64_t first_slack; /* of an item in this round; one that keeps growing gets more */
 };
 
 static inline struct rw_fetch *rw_fetch_of(const struct rw_fan_leg *leg)
@@ -190,6 +198,8 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
 /* After that: how many bytes, if that can be said at once and is all there is. -1: it can not. */
 int64_t rw_fetch_measure(struct rw_shard *owner, const struct rw_fetch *f,
                          const struct rw_fetch_item *item);
+/* After that: the bytes that follow the readable ones, or -1 if they may exceed `max`. */
+int64_t rw_fetch_measure_unreadable(const struct rw_fetch_item *item, int64_t max);
 /* Checks and reads the leg's items, and sends it back. */
 void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg);
 

@@ -158,12 +158,31 @@ static bool copy_records(struct rw_fetch *f, struct rw_fetch_item *item)
     return true;
 }
 
+/* Of a closed log, which has no file to send them from. */
+static void take_copy(struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    const size_t n = item->range.n;
+    uint8_t *bytes = rw_arena_alloc(&f->fan.req->arena, n);
+    if (bytes)
+        item->row->records =
+            (struct rw_wire_records){.p = memcpy(bytes, item->range.bytes, n), .n = n};
+    else
+        item->row->error_code = RW_KERR_KAFKA_STORAGE_ERROR; /* retriable */
+    rw_fetch_item_drop_range(item);
+}
+
 static void fill_records(struct rw_fetch *f, struct rw_fetch_item *item)
 {
     if (f->committed)
         fill_aborted(f, item);
     size_t n = item->range.n;
-    if (n == 0 || copy_records(f, item))
+    if (n == 0)
+        return;
+    if (item->copy) {
+        take_copy(f, item);
+        return;
+    }
+    if (copy_records(f, item))
         return;
     if (item->is_throttled)
         rw_throttle_spend(f->fan.req->shard, RW_THROTTLE_LEADER, n);

@@ -1,8 +1,9 @@
 /*
  * Step 4 of fetch.c, on the partitions' shard: where each partition stands for this client, and
  * which range of its log the client gets. Logs at rest are opened only if there is something to
- * read.
+ * read, and small ones not even then (partition/small_log.h).
  */
+#include "base/mem.h"
 #include "broker/api/fetch.h"
 #include "broker/cold/loads.h"
 #include "broker/metrics/metrics.h"
@@ -15,6 +16,8 @@
 
 /* Of one leg. Each costs a descriptor, and time for which the hot partitions beside it wait. */
 enum { COLD_READS_MAX = 16 };
+/* Of one leg too. Their records are copied into the answer. */
+enum { CLOSED_READS_MAX = 1024, CLOSED_BYTES_MAX = 4 << 20 };
 
 void rw_fetch_item_drop_range(struct rw_fetch_item *item)
 {
@@ -22,6 +25,8 @@ void rw_fetch_item_drop_range(struct rw_fetch_item *item)
         rw_log_range_release(&item->range);
     if (item->aborted.at)
         rw_txn_index_deinit(&item->aborted);
+    rw_free(item->copy);
+    item->copy = NULL;
     item->range = (struct rw_log_range){0};
 }
 
@@ -126,7 +131,7 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
 {
     item->at = (struct rw_fetch_positions){-1, -1, -1, -1, 0};
     item->diverges = item->more = item->is_unchecked = item->is_throttled = false;
-    item->is_cold = item->is_loading = false;
+    item->is_cold = item->is_loading = item->is_closed = false;
     item->nearer = -1;
     item->warm = 0;
     item->code = RW_OK;
@@ -209,6 +214,21 @@ int64_t rw_fetch_measure(struct rw_shard *owner, const struct rw_fetch *f,
     return bytes;
 }
 
+int64_t rw_fetch_measure_unreadable(const struct rw_fetch_item *item, int64_t max)
+{
+    const struct rw_partition *p = item->base.partition;
+    struct rw_log_range range;
+    if (item->readable == p->part.end && !p->direct)
+        return 0;
+    if (!p->log || item->readable >= p->part.end ||
+        !rw_log_is_warm(p->log, item->readable, (size_t)max) ||
+        rw_log_read_unchecked(p->log, item->readable, INT64_MAX, (size_t)max, false, &range))
+        return -1;
+    const int64_t bytes = range.more ? -1 : (int64_t)range.n;
+    rw_log_range_release(&range);
+    return bytes;
+}
+
 /* A limit that is smaller than the batch gives the beginning of it: of no use to anybody. */
 static int drop_partial(struct rw_log_range *range, size_t max)
 {
@@ -249,6 +269,18 @@ static void read_cold(const struct rw_fetch *f, struct rw_fetch_item *item, size
     item->warm = item->range.n; /* it was read just now */
 }
 
+static void read_closed(struct rw_fetch_item *item, size_t max, bool first)
+{
+    item->copy = rw_alloc(item->closed.bytes);
+    item->needs_log =
+        !item->copy || !rw_small_log_read(item->base.partition, &item->closed, item->copy);
+    if (item->needs_log)
+        return;
+    item->range = rw_small_log_range(rw_slice(item->copy, item->closed.bytes), item->offset,
+                                     item->readable, max, first);
+    item->more = item->range.more;
+}
+
 /* On the owner's shard, or in a job when that may wait for the disk. */
 static void read_items(struct rw_fan_leg *leg)
 {
@@ -268,6 +300,8 @@ static void read_items(struct rw_fan_leg *leg)
             continue;
         if (item->is_cold)
             read_cold(f, item, max, first);
+        else if (item->is_closed)
+            read_closed(item, max, first);
         else
             read_local(f, item, max, first);
         if (item->code)
@@ -340,6 +374,8 @@ static void read_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
 static bool has_missed(struct rw_fetch_item *item)
 {
     const struct rw_partition *p = item->base.partition;
+    if (item->is_closed)
+        return item->needs_log;
     if (!item->is_cold)
         return p && rw_cold_has(p, item->offset) &&
                (item->code || item->range.first_offset > item->offset);
@@ -377,6 +413,22 @@ static void job_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
     rw_fetch_read(owner, leg);
 }
 
+/* Takes the logs that can be read while they are closed from those that are to be opened. */
+static void choose_closed_logs(const struct rw_fetch *f, struct rw_fan_leg *leg)
+{
+    size_t n = 0, bytes = 0;
+    if (f->follower >= 0 || f->any_replica)
+        return;
+    RW_FETCH_EACH (item, leg) {
+        if (!item->base.reads || item->is_unchecked || item->needs_log ||
+            !rw_small_log_find(item->base.partition, &item->closed))
+            continue;
+        item->base.reads = false;
+        item->is_closed = n++ < CLOSED_READS_MAX && bytes < CLOSED_BYTES_MAX;
+        bytes += item->closed.bytes;
+    }
+}
+
 void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg)
 {
     const struct rw_fetch *f = rw_fetch_of(leg);
@@ -384,10 +436,13 @@ void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg)
     bool warm = true;
     RW_FETCH_EACH (item, leg)
         item->base.reads = rw_fetch_check(owner, f, item);
+    choose_closed_logs(f, leg);
     if (rw_fan_leg_open(leg, rw_fetch_read))
         return;
     RW_FETCH_EACH (item, leg) {
         const struct rw_fan_item *i = &item->base;
+        item->base.reads |= item->is_closed;
+        warm &= !item->is_closed;
         if (i->reads)
             rw_metric_add(owner->metrics, RW_METRIC_FETCH_READS, 1);
         else if (i->error == 0 && !i->partition->log &&

@@ -8,10 +8,17 @@
  *
  * So a request costs as much as has happened since the last one, however many items rest. An item
  * keeps no pointer to its partition that it trusts: partitions wake their waiters before they go.
+ *
+ * A held item counts towards min_bytes with some slack, and sleeps until its log has grown by more
+ * than that. So writes cost it nothing, and the count is never too low. If the slack ends a round
+ * too early, fetch.c begins another with less. What is missing shrinks by a constant factor from
+ * round to round, so the rounds are logarithmic in min_bytes.
  */
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/api/fetch.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/growth.h"
 
 static void item_woken(struct rw_waiter *waiter);
 static void look_again(struct rw_shard *owner, struct rw_msg *m);
@@ -125,26 +132,65 @@ static void read_all(struct rw_fetch_watch *w, struct rw_fan_leg *leg)
     rw_list_push_all(&w->due, &w->held);
     RW_LIST_EACH (it, &w->due) {
         rw_list_remove(&item_of(it)->waiter.link);
+        item_of(it)->slack = 0;
         last = last->next = &item_of(it)->base;
     }
     last->next = NULL;
     rw_fetch_read(w->owner, leg);
 }
 
+/* True: the count has reached min_bytes. */
+static bool add_found(struct rw_fetch *f, int64_t bytes)
+{
+    return atomic_fetch_add(&f->found, bytes) + bytes >= f->min_bytes;
+}
+
+/* The wait also ends when the partition has more than its limit. */
+static int64_t slack_for(struct rw_fetch *f, const struct rw_fetch_item *item, int64_t grown)
+{
+    const int64_t wanted = rw_max(f->first_slack, 2 * grown);
+    const int64_t below_limit = rw_min(item->max_bytes, f->max_bytes) - item->measured_bytes;
+    const int64_t missing = f->min_bytes - atomic_load(&f->found);
+    return f->wait && f->follower < 0
+               ? rw_max(rw_min(rw_min(wanted, (missing - 1) / 2), below_limit), 0)
+               : 0;
+}
+
 /* For an item that has records. Only a partition that has grown is measured again. */
 static bool makes_enough(struct rw_shard *owner, struct rw_fetch *f, struct rw_fetch_item *item)
 {
+    const int64_t had = item->measured_bytes;
     if (item->is_cold)
         return true;
-    if (item->measured_to == item->readable && !item->is_unchecked)
+    if (item->measured_to != item->readable || item->is_unchecked) {
+        const int64_t bytes = f->min_bytes <= 1 ? -1 : rw_fetch_measure(owner, f, item);
+        if (bytes < 0)
+            return true;
+        const int64_t uncounted = bytes - had - item->slack;
+        item->measured_to = item->readable;
+        item->measured_bytes = bytes;
+        item->slack = 0;
+        if (add_found(f, uncounted))
+            return true;
+    }
+    if (item->slack > 0)
         return false;
-    int64_t bytes = f->min_bytes <= 1 ? -1 : rw_fetch_measure(owner, f, item);
-    if (bytes < 0)
-        return true;
-    int64_t grown = bytes - item->measured_bytes;
-    item->measured_to = item->readable;
-    item->measured_bytes = bytes;
-    return atomic_fetch_add(&f->found, grown) + grown >= f->min_bytes;
+    item->slack = slack_for(f, item, item->measured_bytes - had);
+    return item->slack > 0 && add_found(f, item->slack);
+}
+
+/* Records that are in the log, but not yet readable, use up the slack too. */
+static void wait_for_news(const struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    struct rw_partition *p = item->base.partition;
+    const int64_t used = item->slack > 0 ? rw_fetch_measure_unreadable(item, item->slack) : -1;
+    if (f->follower >= 0)
+        rw_partition_wait_copyable(p, &item->waiter);
+    else if (used < 0)
+        rw_partition_wait_readable(p, &item->waiter);
+    else
+        rw_partition_wait_growth(p, rw_partition_bytes(p) + (uint64_t)(item->slack - used),
+                                 &item->waiter);
 }
 
 static void look_at_due(struct rw_fetch_watch *w, struct rw_fan_leg *leg)
@@ -162,10 +208,7 @@ static void look_at_due(struct rw_fetch_watch *w, struct rw_fan_leg *leg)
             rw_list_push(&w->held, &item->link);
         else
             item->measured_to = item->measured_bytes = 0;
-        if (f->follower >= 0)
-            rw_partition_wait_copyable(item->base.partition, &item->waiter);
-        else
-            rw_partition_wait_readable(item->base.partition, &item->waiter);
+        wait_for_news(f, item);
     }
     if (f->wait)
         set_waiting_leg(w, leg);

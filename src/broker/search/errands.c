@@ -6,6 +6,7 @@
 #include "broker/partition/cold.h"
 #include "broker/registry/schemas.h"
 #include "broker/search/engine.h"
+#include "broker/search/guests.h"
 #include "search/run/share.h"
 
 enum { SCHEMAS_PATIENCE_US = 5000000 };
@@ -28,7 +29,7 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
                                        p->index,
                                        p->part.start,
                                        rw_part_last_stable(&p->part),
-                                       false};
+                                       .owner = p->shard->index};
     const bool is_opening = rw_partition_is_recovering(p) || rw_partition_seeks_rows(p);
     const bool is_empty = !is_opening && !rw_partition_log_error(p) && offered.start == offered.end;
     const int64_t held_back =
@@ -36,12 +37,15 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
     if (!rw_partition_is_searchable(p) || (is_empty && !held_back) ||
         !rw_run_wants(search->run, &offered) || !rw_search_takes_topic(search, p->shard, p->topic))
         return;
+    const enum rw_holds_logs logs = offered.named ? RW_LOGS_YES : rw_partition_holds_logs(p);
     search->met_recovery |= is_opening;
     if (is_empty) { /* nothing can be read yet, so nobody knows whether it holds logs */
         if (rw_topic_may_be_searched(p->topic, &p->config, offered.named))
             search->held_back += (uint64_t)held_back;
-    } else if (!is_opening && (offered.named || rw_partition_holds_logs(p) != RW_LOGS_NO)) {
+    } else if (!is_opening && logs != RW_LOGS_NO) {
         search->held_back += (uint64_t)held_back;
+        offered.is_small =
+            !rw_partition_log_error(p) && rw_partition_is_small(p) && logs == RW_LOGS_YES;
         rw_run_add_partition(search->run, &offered);
     }
 }
@@ -124,6 +128,9 @@ struct errand {
     struct rw_cold_view cold;
     struct rw_search_gets gets;
     struct rw_schemas_wait catch_up;
+    struct rw_search_guests guests;
+    struct rw_small_log closed; /* if the visit has no log */
+    bool needs_log;             /* it could not be read while it was closed */
     bool has_cold, task_waits, wants_schemas, schemas_are_current;
     bool index_needs_work;
     bool has_only_older_logs;
@@ -233,10 +240,17 @@ static int64_t latest_cold_ms(const struct errand *e)
 static void execute_task(struct rw_job *job)
 {
     struct errand *e = RW_CONTAINER(job, struct errand, job);
+    struct rw_log_copy copy = {0};
+    const bool is_closed = e->visit.partition && !e->visit.source.log;
+    e->needs_log =
+        is_closed && !rw_search_guests_copy(&e->guests, e->visit.partition, &e->closed, &copy);
+    if (e->needs_log)
+        return;
     if (!e->visit.partition || rw_log_visit_judge(&e->visit, e->schemas_are_current)) {
         const struct rw_account_scope outer =
             rw_account_enter(e->search->memory.account, RW_OWN_CEILING);
         rw_task_set_schemas_current(e->task, e->schemas_are_current);
+        rw_task_set_small_logs(e->task, copy, e->guests.n > 0 ? &e->guests.logs : NULL);
         e->index_needs_work =
             rw_task_execute(e->task, e->visit.source.log, e->has_cold ? &e->cold : NULL);
         rw_account_leave(outer);
@@ -250,6 +264,8 @@ static void execute_task(struct rw_job *job)
     if (e->dates_log && e->has_cold)
         e->latest_ms = rw_max(e->latest_ms, latest_cold_ms(e));
 }
+
+static void find_log(struct rw_waiter *w);
 
 static void task_executed(struct rw_job *job)
 {
@@ -266,7 +282,11 @@ static void task_executed(struct rw_job *job)
     rw_cold_rows_unref(e->rows);
     if (p)
         rw_log_visit_end(&e->visit);
-    send_back(e, e->wants_schemas ? RW_OK : e->visit.code);
+    rw_search_guests_release(&e->guests);
+    if (e->needs_log)
+        find_log(&e->opener);
+    else
+        send_back(e, e->wants_schemas ? RW_OK : e->visit.code);
 }
 
 /* Dashboards ask for the last minutes again and again: that must not keep old logs open. */
@@ -284,6 +304,32 @@ static void decide_on_dating(struct errand *e, struct rw_partition_search *known
         return;
     e->dates_log = known->dated_end != end && (!known->searched_end || known->searched_end == end);
     known->searched_end = end;
+}
+
+static bool reads_closed_log(struct errand *e, const struct rw_partition *p,
+                             enum rw_holds_logs logs)
+{
+    return rw_task_partition(e->task)->is_small && logs == RW_LOGS_YES && !e->needs_log &&
+           rw_small_log_find(p, &e->closed);
+}
+
+static void visit_log(struct errand *e, struct rw_partition *p)
+{
+    const enum rw_holds_logs logs =
+        rw_task_partition(e->task)->named ? RW_LOGS_YES : rw_partition_holds_logs(p);
+    if (rw_partition_is_resting(p) && !reads_closed_log(e, p, logs)) {
+        rw_partition_wait_log(p, &e->opener);
+        return;
+    }
+    p->used |= p->log != NULL;
+    rw_log_visit_begin(&e->visit, p, logs);
+    decide_on_dating(e, &p->search);
+    e->rows = rw_cold_rows_ref(p->rows);
+    e->cold = (struct rw_cold_view){e->rows, p->part.start, p->part.local_start};
+    e->has_cold = p->log && (e->owner->broker->bucket || p->part.start < p->part.local_start);
+    if (rw_partition_is_small(p))
+        rw_search_guests_hold(&e->guests, e->owner, e->task);
+    rw_shard_submit(e->owner, RW_JOB_SEARCH, &e->job);
 }
 
 /* Again after the log was opened: the partition may have been deleted meanwhile. */
@@ -304,16 +350,8 @@ static void find_log(struct rw_waiter *w)
     } else if (is_too_old(e, p)) {
         e->has_only_older_logs = wanted->named || rw_partition_holds_logs(p) == RW_LOGS_YES;
         send_back(e, RW_OK);
-    } else if (rw_partition_is_resting(p)) {
-        rw_partition_wait_log(p, w);
     } else {
-        p->used = true;
-        rw_log_visit_begin(&e->visit, p, wanted->named ? RW_LOGS_YES : rw_partition_holds_logs(p));
-        decide_on_dating(e, &p->search);
-        e->rows = rw_cold_rows_ref(p->rows);
-        e->cold = (struct rw_cold_view){e->rows, p->part.start, p->part.local_start};
-        e->has_cold = e->owner->broker->bucket || p->part.start < p->part.local_start;
-        rw_shard_submit(e->owner, RW_JOB_SEARCH, &e->job);
+        visit_log(e, p);
     }
 }
 

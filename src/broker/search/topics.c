@@ -55,8 +55,8 @@ void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_
     rw_partition_hold(p);
     *v = (struct rw_log_visit){.partition = p,
                                .source = {p->shard->env, rw_search_engine_of(p->shard)->cache,
-                                          p->log, rw_str(p->topic), p->topic_id, p->index, NULL,
-                                          NULL},
+                                          p->log, rw_str(p->topic), p->topic_id,
+                                          .partition = p->index},
                                .schemas_generation = rw_schemas_generation(p->shard->broker),
                                .end = rw_part_last_stable(&p->part),
                                .judges = logs == RW_LOGS_UNKNOWN,

@@ -58,7 +58,8 @@ static bool make_key(struct rw_task *t, const struct rw_piece *p)
 {
     const struct rw_search_plan *plan = &t->run->plan;
     struct rw_source_key room;
-    if (t->run->args.no_cache || plan->query->stage || !rw_log_is_contiguous(t->source.log))
+    if (t->run->args.no_cache || plan->query->stage ||
+        (t->source.log && !rw_log_is_contiguous(t->source.log)))
         return false;
     const int has_schemas = rw_detect_schemas(&t->source);
     rw_source_key(&room, &t->source, RW_CACHE_RESULT, p->from, p->to, p->stripe_crc);

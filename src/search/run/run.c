@@ -249,6 +249,7 @@ static void follow_if_complete(struct rw_run *run)
 
 void rw_run_advance(struct rw_run *run)
 {
+    rw_small_skip_surveys(run);
     if (run->phase == RW_RUN_SURVEY && run->next_target == run->n_targets && !run->tasks_out)
         begin_page(run);
     if (run->phase == RW_RUN_READ && !run->rows_left && !run->args.follow)
@@ -297,10 +298,10 @@ static size_t pieces_for_a_task(const struct rw_run *run, size_t most)
 }
 
 /*
- * The soonest piece that is due, and more of its partition: a look-up in a stripe takes less time
- * than handing a task to a thread. A task gets the bytes of its cold pieces together, so it takes
- * many of those. But the newest lines must not depend on the store: under a limit, the first cold
- * piece waits until all before it are done.
+ * The soonest piece that is due, and more of its partition or of other small logs: a look-up in a
+ * stripe takes less time than handing a task to a thread. A task gets the bytes of its cold pieces
+ * together, so it takes many of those. But the newest lines must not depend on the store: under a
+ * limit, the first cold piece waits until all before it are done.
  */
 static void assign_pieces(struct rw_run *run, struct rw_task *t)
 {
@@ -312,12 +313,13 @@ static void assign_pieces(struct rw_run *run, struct rw_task *t)
         if (rw_rank_before(run->page.cutoff, p->soonest) ||
             t->n_pieces >= (p->is_cold ? wanted_cold : wanted))
             break;
-        if (p->state != RW_PIECE_DUE || (t->target && p->target != t->target) ||
+        if (p->state != RW_PIECE_DUE ||
+            (t->target && p->target != t->target && !rw_small_may_join(t, p->target)) ||
             (p->is_cold && i - run->first_open >= run->cold_reach))
             continue;
         if (!t->target && end > i + LOOK_AHEAD)
             end = i + LOOK_AHEAD;
-        t->target = p->target;
+        t->target = t->target ? t->target : p->target;
         t->pieces[t->n_pieces++] = p;
         p->state = RW_PIECE_OUT;
     }
@@ -354,6 +356,7 @@ struct rw_task *rw_run_next_task(struct rw_run *run)
     t->n_pieces = t->pieces_left = 0;
     if (run->phase == RW_RUN_SURVEY && run->next_target < run->n_targets) {
         t->target = run->targets[run->next_target++];
+        rw_small_skip_surveys(run);
     } else if (run->phase == RW_RUN_READ) {
         if (!rw_split_assign_part(run, t))
             assign_pieces(run, t);

@@ -36,6 +36,8 @@ struct rw_run_partition {
     int32_t index;
     int64_t start, end; /* end: the last stable offset */
     bool named;         /* the query asks for this topic by name */
+    bool is_small;      /* small.h; it has no cold records, and is known to be wanted */
+    int owner;          /* a task takes several small logs only if they have the same */
 };
 
 /* Takes the query, also when it fails. */

@@ -11,6 +11,7 @@
 #include "search/plan.h"
 #include "search/run/page.h"
 #include "search/run/run.h"
+#include "search/run/small.h"
 #include "search/run/totals.h"
 
 /* The offsets that were handed out last as a match and its context. */
@@ -102,6 +103,8 @@ struct rw_task {
     size_t n_pieces;
     struct rw_piece_part *part; /* of the last piece; NULL: all of it */
     int64_t turn_us;
+    struct rw_log_copy copy;      /* see rw_task_set_small_logs() */
+    struct rw_small_logs *guests; /* may be NULL */
     /* What came of it: */
     size_t pieces_left; /* at the end of `pieces`, when its time was up */
     struct rw_pieces surveyed;
@@ -211,6 +214,16 @@ bool rw_split_assign_part(struct rw_run *run, struct rw_task *t);
 struct rw_piece *rw_split_take_ended(struct rw_run *run);
 void rw_piece_free_split(struct rw_piece *piece);
 
+/* small.c */
+/* Gives the small logs at run->next_target their pieces, and moves on past them. */
+void rw_small_skip_surveys(struct rw_run *run);
+/* A task that has a piece may take that partition's too. */
+bool rw_small_may_join(const struct rw_task *t, const struct rw_target *target);
+/* How many of its pieces follow those of t->target. */
+size_t rw_small_guests_left(const struct rw_task *t);
+/* Makes the partition of its next piece the task's. False: it has no log of that one. */
+bool rw_small_turn_to(struct rw_task *t, struct rw_target *target);
+
 /* output.c */
 void rw_run_begin_following(struct rw_run *run);
 void rw_run_add_row(struct rw_run *run, const struct rw_search_row *row);
@@ -223,6 +236,8 @@ void rw_run_sort_targets(struct rw_run *run);
 /* task.c */
 void rw_task_init(struct rw_task *t, struct rw_run *run, uint64_t seed);
 void rw_task_deinit(struct rw_task *t);
+/* For t->target. */
+void rw_task_set_source(struct rw_task *t, struct rw_log *log);
 /* Forgets where it was, and what it has of cold objects. */
 void rw_task_end_turn(struct rw_task *t);
 /* It has been read for the current page. */

@@ -35,10 +35,10 @@ void rw_task_deinit(struct rw_task *t)
 
 void rw_task_end_turn(struct rw_task *t)
 {
-    if (t->fetched.is_waiting) { /* it was left out, or its run has failed */
-        t->pieces_left = 0;
+    if (t->fetched.is_waiting || !t->has_begun) /* it was left out, or its run has failed */
+        t->pieces_left = rw_small_guests_left(t);
+    if (t->fetched.is_waiting)
         rw_totals_clear(&t->piece_totals);
-    }
     rw_page_deinit(&t->ahead);
     rw_fetched_drop(&t->fetched, NULL);
     rw_decoding_forget_names(&t->decoding);
@@ -121,7 +121,8 @@ static int read_pieces(struct rw_task *t, int64_t until_us)
         const bool is_late = rw_mono_us(t->source.env->clock) >= until_us;
         t->has_read =
             !t->pieces_left || (is_late && !t->fetched.n) ||
-            rw_rank_before(t->page.cutoff, t->pieces[t->n_pieces - t->pieces_left]->soonest);
+            rw_rank_before(t->page.cutoff, t->pieces[t->n_pieces - t->pieces_left]->soonest) ||
+            !rw_small_turn_to(t, t->pieces[t->n_pieces - t->pieces_left]->target);
         if (is_late && !t->has_read) { /* it keeps the pieces that it has bytes for */
             t->fetched.is_waiting = true;
             return RW_E_AGAIN;
@@ -130,7 +131,7 @@ static int read_pieces(struct rw_task *t, int64_t until_us)
     return rw_task_end_page(t);
 }
 
-static int work_on_log(struct rw_task *t, struct rw_log *log, int64_t until_us)
+void rw_task_set_source(struct rw_task *t, struct rw_log *log)
 {
     const struct rw_run_partition *p = &t->target->partition;
     t->source = (struct rw_search_source){
@@ -141,7 +142,13 @@ static int work_on_log(struct rw_task *t, struct rw_log *log, int64_t until_us)
         p->topic_id,
         p->index,
         t->fetched.view ? &t->fetched : NULL,
-        rw_decoding_begin(&t->decoding, t->run->args.schemas, p->topic, t->schemas_are_current)};
+        rw_decoding_begin(&t->decoding, t->run->args.schemas, p->topic, t->schemas_are_current),
+        t->copy};
+}
+
+static int work_on_log(struct rw_task *t, struct rw_log *log, int64_t until_us)
+{
+    rw_task_set_source(t, log);
     if (t->phase == RW_RUN_SURVEY)
         return rw_task_survey(t);
     int rc = compile_once(t);
@@ -181,6 +188,7 @@ bool rw_task_execute(struct rw_task *t, struct rw_log *log, const struct rw_cold
              : t->phase == RW_RUN_MERGE ? rw_task_merge(t, &t->piece_totals)
                                         : rw_task_sum(t);
     f->view = NULL;
+    t->guests = NULL;
     f->is_waiting |= t->target && t->decoding.wants_current;
     f->is_waiting &= rc == RW_E_AGAIN && !f->err.code && !t->err.code;
     if (rc && f->err.code)
