@@ -28,7 +28,7 @@ beside() {
     if [ -e "${!1:-}" ]; then measure "${@:2}"; else stale+=("$2 (set $1)"); fi
 }
 
-measure kafka-tools --only partitions-12 partitions-1
+measure kafka-tools --only partitions-12 both-sync neither-syncs partitions-1
 measure volume --only java-ext4 java-xfs
 measure cluster --only idle latency partitions fixed-rate large
 measure zones --only latency throughput copying
@@ -46,8 +46,8 @@ if [ "$1" = headlines ]; then
     measure failover --only kill silent
 else
     measure failover --only start kill kill-both silent
-    for name in sickness security grpc compaction scan backup mirror memory startup widths; do measure $name; done
-    for name in indexing cold; do beside VICTORIA_LOGS $name; done
+    for name in sickness security grpc compaction scan backup mirror memory startup widths interfaces; do measure $name; done
+    for name in indexing cold workloads; do beside VICTORIA_LOGS $name; done
 fi
 python3 tools/performance.py
 [ ${#stale[@]} = 0 ] || rw_die "these tables still have old figures: $(printf '%s, ' "${stale[@]}" | sed 's/, $//')"

@@ -12,7 +12,7 @@ import time
 from collections.abc import Iterator
 from functools import cache, partial
 
-from common import KAFKA_GC, Figures
+from common import KAFKA_GC, LEAVE_TO_OS, Figures
 from kit import SPREAD, Cluster, apache, here, options, spawn, text_of, until
 from three_nodes import (cluster_of, create, disk_statistics, names, print_rounds,
                          processor_seconds, report, run_rows, side_names, take_turns)
@@ -23,8 +23,8 @@ FLAT_OUT = ("--record-size", RECORD_BYTES, "--throughput", -1)
 WARM_GAIN = 0.05  # Kafka is warm once a round lowers its CPU time by less than this
 
 
-def spread_topic(c: Cluster, partitions: int) -> str:
-    return create(c, [SPREAD[i % 3] for i in range(partitions)])
+def spread_topic(c: Cluster, partitions: int, **keys: int) -> str:
+    return create(c, [SPREAD[i % 3] for i in range(partitions)], **keys)
 
 
 def stored_bytes(c: Cluster) -> int:
@@ -93,8 +93,8 @@ def delete(c: Cluster, topic: str) -> None:
           f"the files of {topic} remain")
 
 
-def one_round(c: Cluster, partitions: int, *arguments: str) -> Figures:
-    topic = spread_topic(c, partitions)
+def one_round(c: Cluster, partitions: int, *arguments: str, **keys: int) -> Figures:
+    topic = spread_topic(c, partitions, **keys)
     figures = produce(c, topic, *arguments) | consume(c, topic, options.records)
     delete(c, topic)
     return figures
@@ -123,8 +123,10 @@ def warm_cluster(side: str) -> Cluster:
     return c
 
 
-def compare(case: str, partitions: int, *arguments: str) -> None:
-    results = take_turns({side: partial(one_round, warm_cluster(side), partitions, *arguments)
+def compare(case: str, partitions: int, *arguments: str, **keys: int) -> None:
+    """arguments: for the producer. keys: the settings of the topic."""
+    results = take_turns({side: partial(one_round, warm_cluster(side), partitions, *arguments,
+                                        **keys)
                           for side in side_names()}, warm_up=0)
     print_rounds(case, results)
     for figure in results["Rollway"][0]:
@@ -133,6 +135,14 @@ def compare(case: str, partitions: int, *arguments: str) -> None:
 
 def partitions_12() -> None:
     compare("12 partitions", 12)
+
+
+def both_sync() -> None:
+    compare("12 partitions, both sync", 12, flush_messages=1)
+
+
+def neither_syncs() -> None:
+    compare("12 partitions, neither syncs", 12, flush_messages=LEAVE_TO_OS)
 
 
 def partitions_1() -> None:
@@ -149,5 +159,5 @@ def large_batches() -> None:
 
 if __name__ == "__main__":
     # Three JVMs share the cores with the tool, and compile slowly.
-    run_rows(partitions_12, partitions_1, partitions_300, large_batches, records=400_000,
-             warm_up=180)
+    run_rows(partitions_12, both_sync, neither_syncs, partitions_1, partitions_300, large_batches,
+             records=400_000, warm_up=180)

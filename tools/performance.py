@@ -438,6 +438,14 @@ def widths() -> str:
     return f"{text}\n{origin('widths')}{remarks(results)}"
 
 
+def interfaces() -> str:
+    results = results_of("interfaces")[1:]
+    lines = [[r["case"], amount(r["us_per_line"][1], "µs"), f"`{r['beside']}`",
+              *(f"{ratio:.1f}×" for ratio in r["ratios"])] for r in results]
+    head = ["", "CPU time per line", "baseline", *(f"{n:,} lines" for n in results[0]["lines"])]
+    return f"{markdown(head, lines)}\n{origin('interfaces')}"
+
+
 def sizing() -> str:
     """The steps of a load share half of the cores, and none is wider than its pool allows."""
     rows = {r["case"]: r for r in results_of("widths")[1:]}
@@ -515,11 +523,11 @@ def cases_in(text: str) -> set[str]:
 def renewed(block: re.Match[str]) -> str:
     special: dict[str, Callable[[], str]] = {
         "headlines": headlines, "zones": zones, "sickness": sickness, "memory": memory,
-        "widths": widths, "sizing": sizing, "startup": startup}
+        "widths": widths, "sizing": sizing, "startup": startup, "interfaces": interfaces}
     for name in "cold", "backup", "mirror":
         special[name] = partial(amounts, name, "compared with")
         special[f"goals-{name}"] = partial(amounts, name, "goal")
-    for name in "cluster", "zones", "sickness", "damage":
+    for name in "cluster", "zones", "sickness", "damage", "workloads":
         special[f"goals-{name}"] = partial(goals, name)
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
