@@ -6,6 +6,16 @@
 
 #define DAY_MS INT64_C(86400000)
 
+/* The character `before`, unless it is 0, and exactly n digits. Returns their end. */
+static inline char *put_digits(char *p, char before, int v, int n)
+{
+    if (before)
+        *p++ = before;
+    for (int i = n; i-- > 0; v /= 10)
+        p[i] = (char)('0' + v % 10);
+    return p + n;
+}
+
 const char *rw_time_format(char buf[RW_TIME_SIZE], int64_t ms)
 {
     int64_t days = ms / DAY_MS, rest = ms % DAY_MS;
@@ -14,11 +24,19 @@ const char *rw_time_format(char buf[RW_TIME_SIZE], int64_t ms)
         days--;
     }
     const struct rw_date d = rw_date_of(days);
-    int t = (int)rest;
-    /* The remainders tell the compiler that the text fits. */
-    const int month = (uint8_t)d.month % 100, day = (uint8_t)d.day % 100;
-    snprintf(buf, RW_TIME_SIZE, "%s%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", d.year > 9999 ? "+" : "",
-             d.year, month, day, t / 3600000, t / 60000 % 60, t / 1000 % 60, t % 1000);
+    const int t = (int)rest;
+    /* A search formats the time of every row, and printf would take longer than finding it. */
+    char *p = d.year >= 0 && d.year <= 9999
+                  ? put_digits(buf, 0, d.year, 4)
+                  : buf + snprintf(buf, RW_TIME_SIZE, d.year > 0 ? "+%d" : "%04d", d.year);
+    p = put_digits(p, '-', d.month, 2);
+    p = put_digits(p, '-', d.day, 2);
+    p = put_digits(p, 'T', t / 3600000, 2);
+    p = put_digits(p, ':', t / 60000 % 60, 2);
+    p = put_digits(p, ':', t / 1000 % 60, 2);
+    p = put_digits(p, '.', t % 1000, 3);
+    p[0] = 'Z';
+    p[1] = 0;
     return buf;
 }
 

@@ -4,12 +4,12 @@
  */
 #include "base/json.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/json_text.h"
 #include "base/utf8.h"
 
 void rw_json_init(struct rw_json *j, struct rw_buf *out, unsigned indent)
@@ -17,13 +17,22 @@ void rw_json_init(struct rw_json *j, struct rw_buf *out, unsigned indent)
     *j = (struct rw_json){.out = out, .indent = indent};
 }
 
-static void new_line(struct rw_json *j)
+/* Most calls add one of these, so the usual case makes no further call. */
+static inline void add_char(struct rw_buf *out, char c)
+{
+    if (!out->failed && out->cap - out->n > 1)
+        out->p[out->n++] = (uint8_t)c;
+    else
+        rw_buf_add_u8(out, (uint8_t)c);
+}
+
+static inline void new_line(struct rw_json *j)
 {
     if (!j->indent)
         return;
-    rw_buf_add_u8(j->out, '\n');
+    add_char(j->out, '\n');
     for (unsigned i = 0; i < j->indent * j->depth; i++)
-        rw_buf_add_u8(j->out, ' ');
+        add_char(j->out, ' ');
 }
 
 static uint64_t bit(const struct rw_json *j)
@@ -39,12 +48,14 @@ static void before_value(struct rw_json *j, const char *key)
     if (j->depth == 0)
         return;
     if (j->nonempty & bit(j))
-        rw_buf_add_u8(j->out, ',');
+        add_char(j->out, ',');
     j->nonempty |= bit(j);
     new_line(j);
     if (key) {
         rw_json_quote(j->out, key, strlen(key));
-        rw_buf_add_str(j->out, j->indent ? ": " : ":");
+        add_char(j->out, ':');
+        if (j->indent)
+            add_char(j->out, ' ');
     }
 }
 
@@ -52,7 +63,7 @@ static void open_container(struct rw_json *j, const char *key, char c, bool arra
 {
     before_value(j, key);
     RW_ASSERT(j->depth < RW_JSON_DEPTH_MAX);
-    rw_buf_add_u8(j->out, (uint8_t)c);
+    add_char(j->out, c);
     j->depth++;
     j->nonempty &= ~bit(j);
     j->arrays = array ? j->arrays | bit(j) : j->arrays & ~bit(j);
@@ -75,7 +86,7 @@ void rw_json_end(struct rw_json *j)
     j->depth--;
     if (nonempty)
         new_line(j);
-    rw_buf_add_u8(j->out, array ? ']' : '}');
+    add_char(j->out, array ? ']' : '}');
 }
 
 struct rw_json rw_json_begin_object(struct rw_buf *out, unsigned indent)
@@ -95,58 +106,7 @@ struct rw_json rw_json_begin_array(struct rw_buf *out, unsigned indent)
 void rw_json_finish(struct rw_json *j)
 {
     rw_json_end(j);
-    rw_buf_add_u8(j->out, '\n');
-}
-
-static void add_plain(struct rw_buf *out, const uint8_t *p, size_t n)
-{
-    static const char hex[] = "0123456789abcdef";
-    size_t done = 0;
-    for (size_t i = 0; i < n; i++) {
-        uint8_t c = p[i];
-        if (c >= 0x20 && c != '"' && c != '\\' && c != 0x7f)
-            continue;
-        rw_buf_add(out, p + done, i - done);
-        done = i + 1;
-        char two[2] = {'\\', 0};
-        two[1] = c == '"' || c == '\\' ? (char)c
-                 : c == '\n'           ? 'n'
-                 : c == '\r'           ? 'r'
-                 : c == '\t'           ? 't'
-                 : c == '\b'           ? 'b'
-                 : c == '\f'           ? 'f'
-                                       : 0;
-        if (two[1]) {
-            rw_buf_add(out, two, 2);
-        } else {
-            const char six[6] = {'\\', 'u', '0', '0', hex[c >> 4], hex[c & 15]};
-            rw_buf_add(out, six, 6);
-        }
-    }
-    rw_buf_add(out, p + done, n - done);
-}
-
-void rw_json_escape(struct rw_buf *out, const void *data, size_t n)
-{
-    const uint8_t *p = data;
-    while (n > 0) {
-        size_t good = rw_utf8_prefix(p, n);
-        add_plain(out, p, good);
-        p += good;
-        n -= good;
-        if (n > 0) { /* one replacement character for each bad byte */
-            rw_buf_add(out, "\xef\xbf\xbd", 3);
-            p++;
-            n--;
-        }
-    }
-}
-
-void rw_json_quote(struct rw_buf *out, const void *p, size_t n)
-{
-    rw_buf_add_u8(out, '"');
-    rw_json_escape(out, p, n);
-    rw_buf_add_u8(out, '"');
+    add_char(j->out, '\n');
 }
 
 void rw_json_null(struct rw_json *j, const char *key)
@@ -164,13 +124,13 @@ void rw_json_bool(struct rw_json *j, const char *key, bool v)
 void rw_json_int(struct rw_json *j, const char *key, int64_t v)
 {
     before_value(j, key);
-    rw_buf_printf(j->out, "%" PRId64, v);
+    rw_json_add_int(j->out, v);
 }
 
 void rw_json_uint(struct rw_json *j, const char *key, uint64_t v)
 {
     before_value(j, key);
-    rw_buf_printf(j->out, "%" PRIu64, v);
+    rw_json_add_uint(j->out, v);
 }
 
 void rw_json_known(struct rw_json *j, const char *key, int64_t v)

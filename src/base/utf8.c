@@ -1,7 +1,8 @@
-/* Checks UTF-8, eight bytes at a time while it is ASCII, which keys and log lines mostly are. */
+/* Checks UTF-8, many bytes at a time while it is ASCII, which keys and log lines mostly are. */
 #include "base/utf8.h"
 
 #include <string.h>
+#include "base/lanes.h"
 
 /* Length of the valid character at p (n >= 1 bytes are there), 0 when there is none. The second
  * byte's range depends on the first (RFC 3629, section 4); that excludes overlong forms and
@@ -35,6 +36,10 @@ size_t rw_utf8_prefix(const void *data, size_t n)
 {
     const uint8_t *p = data;
     size_t at = 0;
+    while (n - at > RW_LANES && !rw_lanes_mask(rw_lanes_load(p + at)))
+        at += RW_LANES;
+    if (n >= RW_LANES && n - at <= RW_LANES && !rw_lanes_mask(rw_lanes_load(p + n - RW_LANES)))
+        return n;
     while (at < n) {
         uint64_t v;
         if (n - at >= 8) {

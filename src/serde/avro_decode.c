@@ -130,7 +130,7 @@ static inline bool decode_string(struct decoder *d)
     int64_t n = 0;
     return take_long(d, &n) && take_fixed(d, (uint64_t)n, &text) &&
            (rw_write_if_short_and_plain(d->out, text, d->end) ||
-            rw_write_quoted(d->out, text.p, text.n) || refuse_data(d, "a string is not UTF-8"));
+            rw_json_add_string(d->out, text.p, text.n) || refuse_data(d, "a string is not UTF-8"));
 }
 
 static void write_uuid(struct rw_buf *out, const uint8_t *bytes)

@@ -194,7 +194,7 @@ static int make_label(struct parser *p, struct rw_avro_member *m)
 {
     struct rw_buf text = {0};
     rw_buf_add_str(&text, m->source ? "," : "");
-    rw_write_quoted(&text, m->name.p, (size_t)m->name.n);
+    rw_json_add_string(&text, m->name.p, (size_t)m->name.n);
     rw_buf_add_str(&text, m->source ? ":" : "");
     char *label = text.failed
                       ? NULL

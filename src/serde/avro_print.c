@@ -30,7 +30,7 @@ static void print_text(struct printer *p, const char *before, struct rw_str text
     if (text.n < 0)
         return;
     rw_buf_add_str(p->out, before);
-    rw_write_quoted(p->out, text.p, (size_t)text.n);
+    rw_json_add_string(p->out, text.p, (size_t)text.n);
 }
 
 static void print_name(struct printer *p, struct rw_avro_name name, struct rw_str space,
@@ -40,9 +40,9 @@ static void print_name(struct printer *p, struct rw_avro_name name, struct rw_st
     for (int kind = 0; kind <= RW_AVRO_FIXED; kind++)
         is_short &= !rw_str_is(name.name, rw_avro_kind_names[kind]) || space.n == 0;
     if (!is_short && (name.space.n || is_alias)) {
-        rw_write_quoted(p->out, name.space.p, (size_t)name.space.n);
+        rw_json_add_string(p->out, name.space.p, (size_t)name.space.n);
         const size_t joint = p->out->n;
-        rw_write_quoted(p->out, name.name.p, (size_t)name.name.n);
+        rw_json_add_string(p->out, name.name.p, (size_t)name.name.n);
         if (p->out->failed)
             return;
         /* "space""name" becomes "space.name". */

@@ -289,8 +289,8 @@ static int write_value(struct decoder *d, const struct rw_proto_field *f,
     case RW_PROTO_GROUP:
         return write_message(d, f->of, v->bytes);
     case RW_PROTO_STRING:
-        return rw_write_quoted(out, v->bytes.p, v->bytes.n) ? RW_OK
-                                                            : wrong_field(d, f, "is not UTF-8");
+        return rw_json_add_string(out, v->bytes.p, v->bytes.n) ? RW_OK
+                                                               : wrong_field(d, f, "is not UTF-8");
     case RW_PROTO_BYTES:
         rw_write_base64(out, v->bytes);
         break;
@@ -455,7 +455,7 @@ static int write_strings(struct decoder *d, struct rw_slice bytes, unsigned dept
         return refuse_depth(d);
     if (bytes.n > 0 && !(is_message && has_control_bytes(bytes)) &&
         rw_utf8_valid(bytes.p, bytes.n)) {
-        rw_write_quoted(d->out, bytes.p, bytes.n);
+        rw_json_add_string(d->out, bytes.p, bytes.n);
         rw_write_char(d->out, ',');
     }
     int rc = check_size(d);

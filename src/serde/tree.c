@@ -211,7 +211,7 @@ void rw_tree_print(const struct rw_tree *t, bool sorted, struct rw_buf *out)
 {
     const bool is_object = t->kind == RW_JSON_OBJECT;
     if (t->kind == RW_JSON_STRING) {
-        rw_write_quoted(out, t->text.p, (size_t)t->text.n);
+        rw_json_add_string(out, t->text.p, (size_t)t->text.n);
     } else if (!is_object && t->kind != RW_JSON_ARRAY) {
         rw_write(out, t->text.p, (size_t)t->text.n);
     } else {
@@ -221,7 +221,7 @@ void rw_tree_print(const struct rw_tree *t, bool sorted, struct rw_buf *out)
             if (i)
                 rw_write_char(out, ',');
             if (is_object) {
-                rw_write_quoted(out, item->name.p, (size_t)item->name.n);
+                rw_json_add_string(out, item->name.p, (size_t)item->name.n);
                 rw_write_char(out, ':');
             }
             rw_tree_print(item, sorted, out);

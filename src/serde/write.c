@@ -8,9 +8,7 @@
 #include "base/bytes.h"
 #include "base/calendar.h"
 #include "base/datetime.h"
-#include "base/json.h"
 #include "base/text.h"
-#include "base/utf8.h"
 
 enum { DAY_SECONDS = 86400 };
 
@@ -178,38 +176,6 @@ void rw_write_float(struct rw_buf *out, float v)
 }
 
 /* ---- strings ---- */
-
-/* Copies the beginning that is ASCII and needs no escape, and returns its length. */
-static inline size_t copy_plain(uint8_t *to, const uint8_t *p, size_t n)
-{
-    size_t i = 0;
-    while (n >= RW_LANES && i < n) {
-        i = n - i < RW_LANES ? n - RW_LANES : i;
-        const rw_lanes v = rw_lanes_load(p + i);
-        const uint32_t others = rw_write_unplain_lanes(v);
-        memcpy(to + i, &v, sizeof(v));
-        if (others)
-            return i + (unsigned)__builtin_ctz(others);
-        i += RW_LANES;
-    }
-    for (; i < n && p[i] >= ' ' && p[i] <= '~' && p[i] != '"' && p[i] != '\\'; i++)
-        to[i] = p[i];
-    return i;
-}
-
-bool rw_write_quoted(struct rw_buf *out, const void *p, size_t n)
-{
-    uint8_t *to = rw_write_room(out, n + 2);
-    if (!to)
-        return true;
-    *to = '"';
-    const size_t plain = copy_plain(to + 1, p, n);
-    out->n += 1 + plain;
-    if (plain < n)
-        rw_json_escape(out, (const uint8_t *)p + plain, n - plain);
-    rw_write_char(out, '"');
-    return plain == n || rw_utf8_valid((const uint8_t *)p + plain, n - plain);
-}
 
 void rw_write_base64(struct rw_buf *out, struct rw_slice bytes)
 {

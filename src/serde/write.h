@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "base/lanes.h"
+#include "base/json_text.h"
 #include "base/slice.h"
 
 /* Where n more bytes can be written, which the caller then adds to out->n; or NULL. */
@@ -34,16 +34,9 @@ void rw_write_uint(struct rw_buf *out, uint64_t v);
 void rw_write_double(struct rw_buf *out, double v);
 void rw_write_float(struct rw_buf *out, float v);
 
-/* The rest are written in quotes. False: it is not UTF-8, and got U+FFFD for each bad byte. */
-bool rw_write_quoted(struct rw_buf *out, const void *p, size_t n);
+/* The rest are written in quotes. */
 
-/* A bit for each byte that is not ASCII, or needs an escape. */
-static inline uint32_t rw_write_unplain_lanes(rw_lanes v)
-{
-    return rw_lanes_mask(~rw_lanes_between(v, ' ', '~') | (rw_lanes)((v == '"') | (v == '\\')));
-}
-
-/* rw_write_quoted() without a loop. It may read up to `readable_end`. False: not written. */
+/* rw_json_add_string() without a loop. It may read up to `readable_end`. False: not written. */
 static inline bool rw_write_if_short_and_plain(struct rw_buf *out, struct rw_slice text,
                                                const uint8_t *readable_end)
 {
@@ -51,7 +44,7 @@ static inline bool rw_write_if_short_and_plain(struct rw_buf *out, struct rw_sli
         return false;
     const rw_lanes v = rw_lanes_load(text.p);
     uint8_t *to = rw_write_room(out, RW_LANES + 2);
-    if (!to || rw_write_unplain_lanes(v) & ((1U << text.n) - 1))
+    if (!to || rw_json_unplain_lanes(v) & ((1U << text.n) - 1))
         return false;
     out->n += text.n + 2;
     memcpy(to + 1, &v, sizeof(v));

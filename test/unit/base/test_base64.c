@@ -55,8 +55,32 @@ static void refused(void **state)
     rw_buf_deinit(&b);
 }
 
+static void only_the_alphabet_is_decoded(void **state)
+{
+    (void)state;
+    static const char *const alphabets[] = {
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/",
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"};
+    struct rw_buf bytes = {0}, again = {0};
+    for (int url = 0; url < 2; url++)
+        for (int i = 0; i < 256 * 5; i++) {
+            const enum rw_base64 alphabet = url ? RW_BASE64_URL : RW_BASE64_RAW;
+            char in[] = "Zm9vYg";
+            const char c = in[i % 5] = (char)(i / 5);
+            rw_buf_clear(&bytes);
+            rw_buf_clear(&again);
+            const int rc = rw_base64_decode(alphabet, (struct rw_str){in, 6}, &bytes);
+            assert_int_equal(rc, c && strchr(alphabets[url], c) ? RW_OK : RW_E_INVAL);
+            rw_base64_encode(alphabet, rw_slice(bytes.p, bytes.n), &again);
+            assert_string_equal(rw_buf_cstr(&again), rc ? "" : in);
+        }
+    rw_buf_deinit(&bytes);
+    rw_buf_deinit(&again);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(vectors), cmocka_unit_test(refused)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(vectors), cmocka_unit_test(refused),
+                                       cmocka_unit_test(only_the_alphabet_is_decoded)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

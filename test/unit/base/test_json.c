@@ -2,6 +2,8 @@
 #include "unit.h"
 #include <math.h>
 #include "base/json.h"
+#include "base/json_text.h"
+#include "base/mem.h"
 
 static void documents(void **state)
 {
@@ -49,6 +51,46 @@ static void escapes(void **state)
     rw_buf_deinit(&b);
 }
 
+/* Every piece, repeated, at every position of a text that is longer than the escaper's steps. */
+static void escapes_at_any_position(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *stored, *written;
+    } pieces[] = {{"\"", "\\\""},
+                  {"\\", "\\\\"},
+                  {"\n", "\\n"},
+                  {"\v", "\\u000b"},
+                  {"\x7f", "\\u007f"},
+                  {"\xe2\x82\xac", "\xe2\x82\xac"},
+                  {"\xf0\x9f\x98\x80", "\xf0\x9f\x98\x80"},
+                  {"\xff", "\xef\xbf\xbd"},
+                  {"\xe2\x82", "\xef\xbf\xbd\xef\xbf\xbd"}};
+    static const int repeats[] = {1, 7, 150}, behind[] = {0, 1, 15, 16, 17, 33};
+    for (size_t k = 0; k < RW_COUNT(pieces) * RW_COUNT(repeats) * RW_COUNT(behind); k++)
+        for (int before = 0; before < 140; before++) {
+            const size_t piece = k % RW_COUNT(pieces), rest = k / RW_COUNT(pieces);
+            struct rw_buf in = {0}, wanted = {0}, got = {0};
+            rw_buf_printf(&in, "%*s", before, "");
+            rw_buf_printf(&wanted, "\"%*s", before, "");
+            for (int i = 0; i < repeats[rest % RW_COUNT(repeats)]; i++) {
+                rw_buf_add_str(&in, pieces[piece].stored);
+                rw_buf_add_str(&wanted, pieces[piece].written);
+            }
+            rw_buf_printf(&in, "%*s", behind[rest / RW_COUNT(repeats)], "");
+            rw_buf_printf(&wanted, "%*s\"", behind[rest / RW_COUNT(repeats)], "");
+            uint8_t *exact = memcpy(rw_alloc(in.n), in.p, in.n); /* a sanitizer sees a long read */
+            assert_int_equal(rw_json_add_string(&got, exact, in.n),
+                             !strstr(pieces[piece].written, "\xef\xbf\xbd"));
+            assert_true(got.n < got.cap);
+            assert_string_equal(rw_buf_cstr(&got), rw_buf_cstr(&wanted));
+            rw_free(exact);
+            rw_buf_deinit(&in);
+            rw_buf_deinit(&wanted);
+            rw_buf_deinit(&got);
+        }
+}
+
 static void numbers(void **state)
 {
     (void)state;
@@ -65,11 +107,13 @@ static void numbers(void **state)
     rw_buf_clear(&b);
     rw_json_init(&j, &b, 0);
     rw_json_array(&j, NULL);
+    rw_json_int(&j, NULL, INT64_MIN);
+    rw_json_int(&j, NULL, 0);
     rw_json_double(&j, NULL, 0.1);
     rw_json_double(&j, NULL, (double)NAN);
     rw_json_double(&j, NULL, (double)-INFINITY);
     rw_json_end(&j);
-    assert_string_equal(rw_buf_cstr(&b), "[0.1,null,null]");
+    assert_string_equal(rw_buf_cstr(&b), "[-9223372036854775808,0,0.1,null,null]");
     rw_buf_deinit(&b);
 }
 
@@ -115,7 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(documents),       cmocka_unit_test(escapes),
         cmocka_unit_test(numbers),         cmocka_unit_test(message_bytes),
-        cmocka_unit_test(memory_runs_out),
+        cmocka_unit_test(memory_runs_out), cmocka_unit_test(escapes_at_any_position),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,6 @@
 /* The fast ways to write values, beside the plain ones. */
 #include <stdio.h>
 #include <stdlib.h>
-#include "base/json.h"
 #include "random.h"
 #include "schemas.h"
 #include "serde/write.h"
@@ -38,28 +37,10 @@ static void numbers_read_back_the_same(void **state)
     rw_buf_deinit(&out);
 }
 
-static void strings_are_escaped_at_any_position(void **state)
-{
-    (void)state;
-    struct rw_buf fast = {0}, plain = {0};
-    for (size_t n = 1; n < 50; n++)
-        for (size_t at = 0; at < n; at++) {
-            char text[50];
-            memset(text, 'a', n);
-            text[at] = "\"\\\n\x7f\xff"[(n + at) % 5];
-            assert_int_equal(rw_write_quoted(&fast, text, n), text[at] != '\xff');
-            rw_json_quote(&plain, text, n);
-        }
-    assert_string_equal(rw_buf_cstr(&fast), rw_buf_cstr(&plain));
-    rw_buf_deinit(&fast);
-    rw_buf_deinit(&plain);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_read_back_the_same),
-        cmocka_unit_test(strings_are_escaped_at_any_position),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
