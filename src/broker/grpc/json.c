@@ -2,11 +2,11 @@
 #include "broker/grpc/json.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/json_text.h"
 #include "base/utf8.h"
 
 typedef ProtobufCFieldDescriptor field;
@@ -219,20 +219,44 @@ static size_t size_of_value(const field *f)
     return f->type == PROTOBUF_C_TYPE_BYTES ? sizeof(ProtobufCBinaryData) : sizeof(int64_t);
 }
 
-static union value value_at(const field *f, const void *base, size_t offset)
+/* A copy of a constant size needs no call. */
+static inline union value value_at(const field *f, const void *base, size_t offset)
 {
+    const char *p = (const char *)base + offset;
     union value v = {.bytes = {0}};
-    memcpy(&v, (const char *)base + offset, size_of_value(f));
+    if (size_of_value(f) == sizeof(v.small))
+        memcpy(&v, p, sizeof(v.small));
+    else if (size_of_value(f) == sizeof(v.large))
+        memcpy(&v, p, sizeof(v.large));
+    else
+        memcpy(&v, p, size_of_value(f));
     return v;
+}
+
+/* Writes a string's opening quote. The caller appends what needs no escape, and the closing quote.
+ */
+static void open_string(struct rw_json *j, const char *key)
+{
+    rw_json_str(j, key, RW_STR_LIT(""));
+    j->out->n -= !j->out->failed;
 }
 
 static void write_base64(struct rw_json *j, const char *key, ProtobufCBinaryData bytes)
 {
-    rw_json_cstr(j, key, "");
-    if (j->out->failed)
-        return;
-    j->out->n--; /* between its quotes */
+    open_string(j, key);
     rw_base64_encode(RW_BASE64_STANDARD, rw_slice(bytes.data, bytes.len), j->out);
+    rw_buf_add_u8(j->out, '"');
+}
+
+/* JavaScript would round such a number, so it is a string. */
+static void write_large(struct rw_json *j, const char *key, const field *f, int64_t value)
+{
+    RW_ASSERT(f->type == PROTOBUF_C_TYPE_INT64 || f->type == PROTOBUF_C_TYPE_UINT64);
+    open_string(j, key);
+    if (f->type == PROTOBUF_C_TYPE_INT64)
+        rw_json_add_int(j->out, value);
+    else
+        rw_json_add_uint(j->out, (uint64_t)value);
     rw_buf_add_u8(j->out, '"');
 }
 
@@ -242,7 +266,6 @@ static void write_value(struct rw_json *j, const char *key, const field *f, unio
         f->type == PROTOBUF_C_TYPE_ENUM
             ? protobuf_c_enum_descriptor_get_value(f->descriptor, v.small)
             : NULL;
-    char digits[NUMBER_SIZE];
     if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
         rw_grpc_to_json(j, key, v.message);
     } else if (f->type == PROTOBUF_C_TYPE_STRING || named) {
@@ -256,10 +279,7 @@ static void write_value(struct rw_json *j, const char *key, const field *f, unio
     } else if (f->type == PROTOBUF_C_TYPE_INT32 || f->type == PROTOBUF_C_TYPE_ENUM) {
         rw_json_int(j, key, v.small);
     } else {
-        RW_ASSERT(f->type == PROTOBUF_C_TYPE_INT64 || f->type == PROTOBUF_C_TYPE_UINT64);
-        snprintf(digits, sizeof(digits), f->type == PROTOBUF_C_TYPE_INT64 ? "%" PRId64 : "%" PRIu64,
-                 v.large);
-        rw_json_cstr(j, key, digits);
+        write_large(j, key, f, v.large);
     }
 }
 
