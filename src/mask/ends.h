@@ -22,12 +22,21 @@ struct rw_printed_member {
     bool is_pair; /* name=value, with nothing between */
 };
 
-static inline bool rw_is_at(const char *p, const char *end, const char *set)
+/* Masks call this for most bytes of a value, so a literal set becomes a few comparisons. */
+static inline __attribute__((always_inline)) bool rw_is_at(const char *p, const char *end,
+                                                           const char *set)
 {
-    return p < end && rw_text_is_among(*p, set);
+    if (p >= end || !__builtin_constant_p(strlen(set)))
+        return p < end && rw_text_is_among(*p, set);
+#pragma GCC unroll 16
+    for (size_t i = 0; i < strlen(set); i++)
+        if (*p == set[i])
+            return true;
+    return false;
 }
 
-static inline const char *rw_skip(const char *p, const char *end, const char *set)
+static inline __attribute__((always_inline)) const char *rw_skip(const char *p, const char *end,
+                                                                 const char *set)
 {
     while (rw_is_at(p, end, set))
         p++;

@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "line/text.h"
+#include "mask/ends.h"
 
 struct reader {
     enum rw_layer layer;
@@ -31,12 +32,12 @@ struct rw_str rw_layer_next_string(struct rw_str text, const char *from)
 {
     const char *end = text.p + text.n;
     for (const char *p = from; p < end && (p = memchr(p, '"', (size_t)(end - p))); p++) {
-        if (p > text.p && (uint8_t)p[-1] > ' ' && !rw_text_is_among(p[-1], ":,={[(>"))
+        if (p > text.p && (uint8_t)p[-1] > ' ' && !rw_is_at(p - 1, end, ":,={[(>"))
             continue;
         const char *last = closing_quote(p + 1, end);
         if (!last)
             break;
-        if (last + 1 == end || (uint8_t)last[1] <= ' ' || rw_text_is_among(last[1], ":,}]);="))
+        if (last + 1 == end || (uint8_t)last[1] <= ' ' || rw_is_at(last + 1, end, ":,}]);="))
             return rw_text_between(p + 1, last);
     }
     return RW_STR_NULL;

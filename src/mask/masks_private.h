@@ -28,7 +28,7 @@ struct rw_masks {
 static inline struct rw_sifted rw_masks_sift(const struct rw_masks *m, struct rw_str text)
 {
     const struct rw_sifted found = rw_sieve_find(&m->sieve, text);
-    return m->tags_of_all ? (struct rw_sifted){found.tags | m->tags_of_all, 0} : found;
+    return m->tags_of_all ? (struct rw_sifted){found.tags | m->tags_of_all, 0, text.n} : found;
 }
 
 /* As rw_pattern_find(), for a name by itself, which must be valid UTF-8. */

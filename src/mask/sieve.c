@@ -84,6 +84,12 @@ static void note_found(struct search *s, int index, int32_t from)
     s->result->from = from < s->result->from ? from : s->result->from;
 }
 
+/* A clue that was found is not compared again, so every window that may be a clue's counts. */
+static inline void note_window(struct search *s, int32_t at)
+{
+    s->result->last = at > s->result->last ? at : s->result->last;
+}
+
 /*
  * `places` has a bit for each window from `at` on that may be the clue's. It is compared from its
  * end, and a byte that it has nowhere rules out all places before: a long number is looked at once.
@@ -111,6 +117,7 @@ static inline void compare_clue(struct search *s, int index, int32_t at, uint64_
 
 static inline void compare_bucket(struct search *s, int bucket, int32_t at, uint64_t places)
 {
+    note_window(s, at + 63 - __builtin_clzll(places));
     compare_clue(s, bucket, at, places);
     if (CLUES_MAX - 1 - bucket < s->table->n_clues)
         compare_clue(s, CLUES_MAX - 1 - bucket, at, places);

@@ -18,6 +18,7 @@ void rw_sieve_deinit(struct rw_sieve *s);
 struct rw_sifted {
     uint64_t tags; /* of the clues that the text has */
     int32_t from;  /* no match of their patterns begins sooner */
+    int32_t last;  /* no clue begins later */
 };
 
 struct rw_sifted rw_sieve_find(const struct rw_sieve *s, struct rw_str text);

@@ -31,6 +31,7 @@ struct scan {
     struct rw_str text, string;
     uint64_t tags;
     int32_t from; /* no match begins sooner */
+    int32_t last; /* no match begins later, since it contains a clue */
     int depth;
 };
 
@@ -153,12 +154,28 @@ static int scan_escaped_key(const struct scan *s, struct rw_str key)
     return rc;
 }
 
+/* From the first to the last byte that can give a string a span: a clue, a backslash that may hide
+ * one, or the bracket that follows "MESSAGE". */
+static struct rw_str find_suspect_part(const struct scan *s)
+{
+    const char *from = s->text.p + s->from, *last = s->text.p + rw_min(s->last, s->text.n - 1);
+    const char *end = s->text.p + s->text.n;
+    const char *first_backslash = memchr(s->text.p, '\\', (size_t)s->from);
+    const char *last_backslash = memrchr(last, '\\', (size_t)(end - last));
+    last = last_backslash ? last_backslash : last;
+    const char *bracket = memrchr(last, '[', (size_t)(end - last));
+    return rw_text_between(first_backslash ? first_backslash : from,
+                           (bracket ? bracket : last) + 1);
+}
+
 static int scan_strings(const struct scan *s)
 {
+    const struct rw_str suspect = find_suspect_part(s);
     int rc = RW_OK;
-    for (struct rw_str string = rw_layer_next_string(s->text, s->text.p); string.p && rc >= 0;
+    for (struct rw_str string = rw_layer_next_string(s->text, s->text.p);
+         string.p && string.p < suspect.p + suspect.n && rc >= 0;
          string = rw_layer_next_string(s->text, string.p + string.n + 1)) {
-        rc = scan_beneath(s, RW_LAYER_STRING, string);
+        rc = string.p + string.n > suspect.p ? scan_beneath(s, RW_LAYER_STRING, string) : 0;
         if (rc == 1 && is_key(s, string))
             rc = scan_escaped_key(s, string);
         else if (rc == 0 && rw_str_is(string, "MESSAGE"))
@@ -199,6 +216,8 @@ static int scan_fields(struct scan s)
         at = span_of(&s, name).to;
         if (!is_left_to_string(&s, name) && add_value(s.k, &finder, name))
             return RW_E_LIMIT;
+        if (at > s.last)
+            return RW_OK;
     }
     return rc;
 }
@@ -341,7 +360,7 @@ static int scan_text(struct rw_masker *k, struct rw_str text, int depth)
     const struct rw_sifted found = rw_masks_sift(k->masks, text);
     if (!found.tags || text.n == 0)
         return RW_OK;
-    struct scan s = {k, text, .tags = found.tags, found.from, depth};
+    struct scan s = {k, text, .tags = found.tags, found.from, found.last, depth};
     if (depth > LAYERS_MAX)
         return refuse(k, RW_MASK_UNCHECKED("the line is escaped too many times over"));
     if (pay_for_scan(k, text.n))

@@ -1,6 +1,7 @@
 /* What is masked in a text. In these examples, «this» becomes stars. */
 #include "unit.h"
 
+#include "base/assert.h"
 #include "base/mem.h"
 
 #define FIELDS "password, api_key,*secret*,пароль"
@@ -280,6 +281,40 @@ static void test_work_is_bounded(void **state)
     unit_end(&u);
 }
 
+/* Strings far from any clue are passed over, so each form is tried at every distance from one. */
+static void test_a_secret_before_or_behind_another(void **state)
+{
+    static const char *const members[] = {"\"password\":\"«a»\"",
+                                          "\"m\":\"password=«a»\"",
+                                          "\"m\":\"{\\\"api_key\\\":\\\"«a»\\\"}\"",
+                                          "\"pass\\u0077ord\":\"«a»\"",
+                                          "\"url\":\"/?pass%77ord=«a»\"",
+                                          "\"to\":\"«b@c.de»\""};
+    struct rw_buf line = {0};
+    struct unit u;
+    (void)state;
+    unit_begin(&u, FIELDS, "\\w@\\S+");
+    for (int distance = 0; distance < 70; distance++) {
+        for (size_t i = 0; i < RW_COUNT(members) * RW_COUNT(members); i++) {
+            rw_buf_clear(&line);
+            rw_buf_printf(&line, "{\"a\":\"b\",%s,\"c\":\"%*s\",%s,\"d\":\"e\"}",
+                          members[i / RW_COUNT(members)], distance, "",
+                          members[i % RW_COUNT(members)]);
+            masks(&u, rw_buf_cstr(&line));
+        }
+        rw_buf_clear(&line);
+        rw_buf_printf(&line, "{\"password\":\"a\",\"c\":\"%*s\",\"MESSAGE\"\n:[98,64,99]}",
+                      distance, "");
+        struct rw_buf out = {0};
+        struct rw_str text = rw_str(rw_buf_cstr(&line));
+        assert_int_equal(rw_mask_text(&u.masker, &text, &out), 1);
+        assert_non_null(strstr(rw_buf_cstr(&out), "[42,42,42]"));
+        rw_buf_deinit(&out);
+    }
+    rw_buf_deinit(&line);
+    unit_end(&u);
+}
+
 static void refused(const char *fields, const char *patterns, const char *words)
 {
     struct rw_err err;
@@ -333,6 +368,7 @@ int main(void)
         cmocka_unit_test(test_patterns),
         cmocka_unit_test(test_fields_known_by_their_place),
         cmocka_unit_test(test_work_is_bounded),
+        cmocka_unit_test(test_a_secret_before_or_behind_another),
         cmocka_unit_test(test_bad_settings),
         cmocka_unit_test(test_no_memory_lets_nothing_pass),
     };
