@@ -69,6 +69,29 @@ static int by_field(const void *a, const void *b)
     return order ? order : by_rank(a, b);
 }
 
+static void reverse(struct rw_hit **from, struct rw_hit **last)
+{
+    for (; from < last; from++, last--) {
+        struct rw_hit *hit = *from;
+        *from = *last;
+        *last = hit;
+    }
+}
+
+/* A span is read by ascending offset, and mostly has its records in time order. So new hits come in
+ * runs that are sorted or reversed, and that follow each other. False: they do not. */
+static bool sort_by_reversing(struct rw_page *p)
+{
+    for (size_t from = p->sorted, to; from < p->n; from = to) {
+        for (to = from + 1; to < p->n && rw_rank_before(p->hits[to]->rank, p->hits[to - 1]->rank);)
+            to++;
+        reverse(p->hits + from, p->hits + to - 1);
+        if (from > 0 && rw_rank_before(p->hits[from]->rank, p->hits[from - 1]->rank))
+            return false;
+    }
+    return true;
+}
+
 static void cut(struct rw_page *p, size_t n)
 {
     keep_first(p, n);
@@ -85,7 +108,7 @@ void rw_page_overflow(struct rw_page *p, size_t n)
 void rw_page_settle(struct rw_page *p)
 {
     size_t n = 0, bytes = 0;
-    if (p->sorted < p->n)
+    if (p->sorted < p->n && (p->by_field || !sort_by_reversing(p)))
         qsort(p->hits, p->n, sizeof(*p->hits), p->by_field ? by_field : by_rank);
     while (n < p->n && n < p->n_max && bytes < p->bytes_max &&
            !rw_rank_before(p->cutoff, p->hits[n]->rank))
