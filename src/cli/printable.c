@@ -2,6 +2,7 @@
 #include "cli/printable.h"
 
 #include <string.h>
+#include "base/lanes.h"
 #include "base/utf8.h"
 
 static void escape(struct rw_buf *out, uint8_t c)
@@ -35,9 +36,17 @@ void rw_printable_n(struct rw_buf *out, const char *text, size_t n)
     const uint8_t *p = (const uint8_t *)text;
     size_t valid = rw_utf8_prefix(p, n); /* from p */
     while (n > 0) {
-        size_t escaped = valid == 0 ? 1 : unprintable(p, valid), taken = escaped ? escaped : 1;
-        if (!escaped)
-            rw_buf_add_u8(out, *p);
+        size_t plain = 0;
+        while (valid - plain >= RW_LANES &&
+               !rw_lanes_mask(~rw_lanes_between(rw_lanes_load(p + plain), ' ', '~')))
+            plain += RW_LANES;
+        while (plain < valid && !unprintable(p + plain, valid - plain))
+            plain++;
+        const size_t escaped = plain   ? 0
+                               : valid ? unprintable(p, valid)
+                                       : 1,
+                     taken = plain + escaped;
+        rw_buf_add(out, p, plain);
         for (size_t i = 0; i < escaped; i++)
             escape(out, p[i]);
         p += taken;

@@ -8,7 +8,7 @@ import pty
 import signal
 import subprocess
 
-from kit import adopt, main, options, same, scenario
+from kit import adopt, batch, main, options, same, scenario
 from kit.process import environment
 from searching import patiently, restart, search, start, wait_for_index, write
 
@@ -159,6 +159,28 @@ def _():
         follower.send_signal(signal.SIGINT)
         same(("", 130), (follower.stdout.read(), follower.wait()))
         patiently(lambda: b.sample("rollway_search_running") == 0, "the broker has stopped too")
+
+
+@scenario("into a pipe go the same lines and fields as in JSON, however they are cut on the way")
+def _():
+    values = [b"plain", b"", None, b"ends\n", b"two\r\nlines\n\n", b"\x1e\0\0\0\1x", b"bad \xff\xe2\x82",
+              b'{"type":"end"}', b'{"a":"x\\ty\\u0000\\u0085\xff","b":{"c":[1,2]}}', b"a=1 b=\x1b[1m2",
+              b'{"a":"%s","b":7}' % (b"long " * 60000)] + [b'{"a":%d}' % i for i in range(20000)]
+    escapes = {c: "\\x%02x" % c for c in [*range(32), 127]} | {9: "\\t", 0x85: "\\xc2\\x85"}
+    with start() as b:
+        b.create("t", rollway_search="on")
+        same("NONE", b.produce("t", 0, batch(values))[0])
+
+        def printed(query):
+            return b.rollway("search", "-t", "t", query, stdin=b"").decode()
+
+        records = search(b, "*", topic="t")[0]
+        assert len(records) > 20000
+        same("".join(r["line"].removesuffix("\n") + "\n" for r in records), printed("*"))
+        query = "* | fields a, missing, b.c, _offset, _time"
+        rows = (r["fields"].values() for r in search(b, query, topic="t")[0])
+        same("".join("\t".join((v or "").translate(escapes) for v in row) + "\n" for row in rows),
+             printed(query))
 
 
 main()

@@ -139,7 +139,8 @@ static void send_output(struct stream *s)
     if (!s->begun && s->out.warning[0])
         rw_buf_printf(&s->call->headers, "Rollway-Warning: %s\r\n", s->out.warning);
     if (!s->begun)
-        rw_http_stream_begin(s->call, types[s->out.format]);
+        rw_http_stream_begin(s->call,
+                             s->out.has_cells ? "application/octet-stream" : types[s->out.format]);
     s->begun = true;
     if (!s->out.buf.failed)
         rw_http_stream_write(s->call, s->out.buf.p, s->out.buf.n);
@@ -302,6 +303,7 @@ static void start_stream(struct rw_http_call *call, struct stream *s, struct rw_
         .follow = rw_http_flag(call, "follow") && !call->req->head,
         .shows_progress = rw_http_flag(call, "progress"),
         .explain = rw_http_flag(call, "explain")};
+    s->out.has_cells = format == RW_OUTPUT_NDJSON && rw_http_flag(call, "cells");
     s->out.advice = s->advice_with_matches = rw_query_advice_beside(take_query, true);
     const struct rw_search_args args = {.who = &call->principal,
                                         .follow = s->follow,

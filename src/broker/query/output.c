@@ -11,6 +11,7 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "line/text.h"
+#include "search/cells.h"
 #include "search/elements.h"
 #include "search/key.h"
 
@@ -75,11 +76,12 @@ static void put_cell(struct rw_result_output *o, struct rw_str text)
         return;
     }
     rw_buf_add_str(&o->buf, is_formula(text) ? "\"'" : "\"");
-    for (int32_t i = 0; i < text.n; i++) {
-        if (text.p[i] == '"')
-            rw_buf_add_u8(&o->buf, '"');
-        rw_buf_add_u8(&o->buf, (uint8_t)text.p[i]);
+    uint8_t *to = text.n > 0 ? rw_buf_extend(&o->buf, 2 * (size_t)text.n) : NULL;
+    for (int32_t i = 0; to && i < text.n; i++) {
+        to[0] = to[1] = (uint8_t)text.p[i];
+        to += 1 + (text.p[i] == '"');
     }
+    o->buf.n = to ? (size_t)(to - o->buf.p) : o->buf.n;
     rw_buf_add_str(&o->buf, "\",");
 }
 
@@ -244,6 +246,16 @@ static void put_row_json(struct rw_result_output *o, const struct rw_search_row 
     end_line(&j);
 }
 
+static void put_row_unescaped(struct rw_result_output *o)
+{
+    const size_t n = o->query->n_fields;
+    char time[TIME_SIZE];
+    if (n == 0)
+        rw_cell_write(&o->buf, o->record.line, true);
+    for (size_t i = 0; i < n; i++)
+        rw_cell_write(&o->buf, column_value(o, i, time), i + 1 == n);
+}
+
 static void put_group_json(struct rw_result_output *o, const struct rw_search_group *group)
 {
     const struct rw_query *q = o->query;
@@ -370,7 +382,9 @@ void rw_result_each_field(struct rw_result_output *o,
 void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *row)
 {
     rw_result_look_at(o, row);
-    if (o->format == RW_OUTPUT_NDJSON)
+    if (o->has_cells)
+        put_row_unescaped(o);
+    else if (o->format == RW_OUTPUT_NDJSON)
         put_row_json(o, row);
     else
         put_row_cells(o);

@@ -16,6 +16,7 @@
 #include "os/os.h"
 #include "line/json.h"
 #include "search/advice.h"
+#include "search/cells.h"
 
 enum { TERMINAL_LINES = 100, FOLLOW_LINES = 10, RETRY_US = 300000 };
 
@@ -99,6 +100,7 @@ static void add_options(struct command *c)
     add_time(c, "until", "end");
     rw_web_add_field(&r->call.form, "progress",
                      c->progress.on && !rw_cli_has(c->cli, "csv") ? "1" : NULL);
+    rw_web_add_field(&r->call.form, "cells", rw_search_prints_cells(c->cli, c->query) ? "1" : NULL);
     rw_buf_deinit(&topics);
 }
 
@@ -227,12 +229,23 @@ static int read_message(struct command *c, struct rw_str line, struct rw_err *er
 static int consume_messages(struct rw_web_call *call, struct rw_err *err)
 {
     struct command *c = RW_CONTAINER(call, struct command, request.call);
-    const char *start = (const char *)call->answer.body.p, *at = start,
-               *end = start + call->answer.body.n, *last;
+    struct rw_buf *body = &call->answer.body;
+    struct rw_slice rest = rw_slice(body->p, body->n);
     int rc = RW_OK;
-    for (; !rc && (last = memchr(at, '\n', (size_t)(end - at))); at = last + 1)
-        rc = read_message(c, rw_text_between(at, last + 1), err);
-    rw_buf_consume(&call->answer.body, (size_t)(at - start));
+    while (!rc) {
+        if (rw_cell_begins(rest)) {
+            if (!rw_search_print_cells(&c->printer, &rest, &c->held))
+                break;
+            continue;
+        }
+        const uint8_t *last = memchr(rest.p, '\n', rest.n);
+        if (!last)
+            break;
+        const size_t n = (size_t)(last + 1 - rest.p);
+        rc = read_message(c, rw_text_of(rw_slice(rest.p, n)), err);
+        rest = rw_slice(last + 1, rest.n - n);
+    }
+    rw_buf_consume(body, body->n - rest.n);
     return rc || c->follows ? rc : flush_output(c, &c->held);
 }
 

@@ -4,8 +4,10 @@
 
 #include <math.h>
 #include "base/units.h"
+#include "base/utf8.h"
 #include "cli/printable.h"
 #include "line/json.h"
+#include "search/cells.h"
 #include "search/needle.h"
 
 #define DIM   "2"
@@ -17,7 +19,7 @@ bool rw_search_printer_init(struct rw_search_printer *p, struct rw_cli *cli,
     const struct rw_query *q = plan->query;
     const char *names[2 * RW_QUERY_NAMES_MAX + 2] = {0};
     size_t n = 0;
-    *p = (struct rw_search_printer){.cli = cli, .plan = plan};
+    *p = (struct rw_search_printer){.cli = cli, .plan = plan, .has_colours = rw_cli_colour(cli, 1)};
     rw_line_record_init(&p->message);
     if (q->step_ms)
         names[n++] = "_time";
@@ -67,11 +69,11 @@ static struct rw_str inner_member(struct rw_search_printer *p, const char *objec
 static void put_text(const struct rw_search_printer *p, struct rw_buf *out, const char *colour,
                      struct rw_str text)
 {
-    const bool coloured = colour && rw_cli_colour(p->cli, 1);
+    const bool coloured = colour && p->has_colours;
     if (coloured)
         rw_buf_printf(out, "\033[%sm", colour);
     for (int32_t from = 0, i = 0; i <= text.n; i++) {
-        if (i < text.n && !memchr("\n\r\t", text.p[i], 3))
+        if (i < text.n && text.p[i] != '\n' && text.p[i] != '\r' && text.p[i] != '\t')
             continue;
         rw_printable_n(out, text.p + from, (size_t)(i - from));
         if (i < text.n && text.p[i] == '\t')
@@ -171,11 +173,56 @@ void rw_search_print_record(struct rw_search_printer *p, struct rw_buf *out)
         rw_buf_add_str(out, i ? "\t" : "");
         rw_printable_n(out, value.p, (size_t)value.n);
     }
-    if (is_long || is_terminal || rw_cli_colour(p->cli, 1))
+    if (is_long || is_terminal || p->has_colours)
         put_line(p, out, line);
     else
         rw_buf_add(out, line.p, (size_t)line.n - (line.n > 0 && line.p[line.n - 1] == '\n'));
     rw_buf_add_u8(out, '\n');
+}
+
+/* ---- records as cells ---- */
+
+bool rw_search_prints_cells(struct rw_cli *cli, const struct rw_query *q)
+{
+    return q->kind == RW_QUERY_ROWS && !q->before && !q->after && !rw_cli_json(cli) &&
+           !rw_cli_has(cli, "csv") && !rw_cli_has(cli, "long") && !rw_cli_stdout_is_terminal(cli) &&
+           !rw_cli_colour(cli, 1);
+}
+
+/* Returns the text with U+FFFD for each byte that is not UTF-8, as it would be in JSON. */
+static struct rw_str as_utf8(struct rw_str text, struct rw_buf *scratch)
+{
+    if (rw_utf8_valid(text.p, (size_t)text.n))
+        return text;
+    rw_buf_clear(scratch);
+    for (size_t at = 0; at < (size_t)text.n; at++) {
+        const size_t n = rw_utf8_prefix(text.p + at, (size_t)text.n - at);
+        rw_buf_add(scratch, text.p + at, n);
+        at += n;
+        if (at < (size_t)text.n)
+            rw_buf_add_str(scratch, "\xef\xbf\xbd");
+    }
+    return (struct rw_str){(const char *)scratch->p, (int32_t)scratch->n};
+}
+
+bool rw_search_print_cells(struct rw_search_printer *p, struct rw_slice *rest, struct rw_buf *out)
+{
+    struct rw_str value;
+    bool is_last = false;
+    for (struct rw_slice ahead = *rest; !is_last;)
+        if (!rw_cell_read(&ahead, &value, &is_last))
+            return false;
+    const bool are_fields = p->plan->query->n_fields > 0;
+    for (is_last = false; !is_last && rw_cell_read(rest, &value, &is_last);) {
+        value = as_utf8(value, &p->marks);
+        if (are_fields)
+            rw_printable_n(out, value.p, (size_t)value.n);
+        else
+            rw_buf_add(out, value.p,
+                       (size_t)value.n - (value.n > 0 && value.p[value.n - 1] == '\n'));
+        rw_buf_add_u8(out, is_last ? '\n' : '\t');
+    }
+    return true;
 }
 
 /* ---- groups ---- */
@@ -210,6 +257,6 @@ void rw_search_print_group(struct rw_search_printer *p)
 void rw_search_print_table(struct rw_search_printer *p, struct rw_buf *out)
 {
     if (p->table.n_cells > 0)
-        rw_table_render(&p->table, rw_cli_plain(p->cli) || p->table.n_columns == 1,
-                        rw_cli_colour(p->cli, 1), out);
+        rw_table_render(&p->table, rw_cli_plain(p->cli) || p->table.n_columns == 1, p->has_colours,
+                        out);
 }

@@ -12,6 +12,7 @@ struct rw_search_printer {
     struct rw_table table;
     struct rw_buf marks, place;
     int64_t last_offset;
+    bool has_colours;
 };
 
 /* False: a table would have too many columns. To be deinitialised in any case. */
@@ -22,6 +23,11 @@ void rw_search_printer_deinit(struct rw_search_printer *p);
 struct rw_str rw_search_member(struct rw_search_printer *p, const char *name);
 int64_t rw_search_number(struct rw_search_printer *p, const char *name);
 void rw_search_print_record(struct rw_search_printer *p, struct rw_buf *out);
+/* Whether the output has only the lines or fields, so that search/cells.h is enough for it. */
+bool rw_search_prints_cells(struct rw_cli *cli, const struct rw_query *q);
+/* Takes the row that *rest begins with, and prints what rw_search_print_record() would. False: the
+ * row has not arrived completely. */
+bool rw_search_print_cells(struct rw_search_printer *p, struct rw_slice *rest, struct rw_buf *out);
 /* Adds it to the table. */
 void rw_search_print_group(struct rw_search_printer *p);
 void rw_search_print_table(struct rw_search_printer *p, struct rw_buf *out);
