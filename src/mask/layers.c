@@ -2,6 +2,7 @@
  * kept; the few texts that have spans are read a second time. */
 #include "mask/layers.h"
 
+#include "base/lanes.h"
 #include "base/utf8.h"
 #include "line/text.h"
 #include "mask/ends.h"
@@ -16,9 +17,17 @@ struct reader {
 
 /* ---- strings ---- */
 
+/* In JSON the next quote is mostly so near that a call would take longer than the search. */
+static inline const char *next_quote(const char *p, const char *end)
+{
+    const uint32_t near =
+        end - p >= RW_LANES ? rw_lanes_mask((rw_lanes)(rw_lanes_load(p) == '"')) : 0;
+    return near ? p + __builtin_ctz(near) : memchr(p, '"', (size_t)(end - p));
+}
+
 static const char *closing_quote(const char *p, const char *end)
 {
-    for (const char *from = p; (p = memchr(p, '"', (size_t)(end - p))); p++) {
+    for (const char *from = p; (p = next_quote(p, end)); p++) {
         const char *backslashes = p;
         while (backslashes > from && backslashes[-1] == '\\')
             backslashes--;
@@ -31,7 +40,7 @@ static const char *closing_quote(const char *p, const char *end)
 struct rw_str rw_layer_next_string(struct rw_str text, const char *from)
 {
     const char *end = text.p + text.n;
-    for (const char *p = from; p < end && (p = memchr(p, '"', (size_t)(end - p))); p++) {
+    for (const char *p = from; p < end && (p = next_quote(p, end)); p++) {
         if (p > text.p && (uint8_t)p[-1] > ' ' && !rw_is_at(p - 1, end, ":,={[(>"))
             continue;
         const char *last = closing_quote(p + 1, end);

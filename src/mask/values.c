@@ -10,6 +10,7 @@
 #include "mask/values.h"
 
 #include <strings.h>
+#include "base/lanes.h"
 #include "base/trim.h"
 #include "mask/ends.h"
 
@@ -28,7 +29,8 @@ static const char *skip_to(const char *p, const char *end, const char *set)
     return p;
 }
 
-static bool take_text(const char **p, const char *end, const char *text)
+static inline __attribute__((always_inline)) bool take_text(const char **p, const char *end,
+                                                            const char *text)
 {
     const bool found = rw_text_begins(rw_text_between(*p, end), text);
     *p += found ? strlen(text) : 0;
@@ -368,14 +370,34 @@ static struct rw_span read_literal(const struct member *m, const char *p)
 
 /* ---- a name ---- */
 
+static bool has_no_bracket(rw_lanes v)
+{
+    const rw_lanes folded = v | 0x20; /* [ and ] become { and } */
+    return !rw_lanes_mask((rw_lanes)((folded == '{') | (folded == '}') | (v == '(') | (v == ')')));
+}
+
+/* Counts the brackets that are open at this offset. */
+static void count_brackets(struct rw_value_finder *f, int32_t offset)
+{
+    const char *end = f->text.p + f->text.n;
+    while (f->counted < offset) {
+        const char *p = f->text.p + f->counted;
+        if (end - p >= RW_LANES && has_no_bracket(rw_lanes_load(p))) {
+            f->counted = offset - f->counted < RW_LANES ? offset : f->counted + RW_LANES;
+            continue;
+        }
+        f->brackets +=
+            rw_is_at(p, end, RW_OPENERS) - (f->brackets > 0 && rw_is_at(p, end, RW_CLOSERS));
+        f->counted++;
+    }
+}
+
 static struct member read_name(struct rw_value_finder *f, struct rw_str name)
 {
     struct member m = {f->text.p, .end = f->text.p + f->text.n};
     const char *first = start_of_name(m.begin, name.p);
     f->walked = 0;
-    for (; m.begin + f->counted < first; f->counted++)
-        f->brackets += rw_is_at(m.begin + f->counted, m.end, RW_OPENERS) -
-                       (f->brackets > 0 && rw_is_at(m.begin + f->counted, m.end, RW_CLOSERS));
+    count_brackets(f, (int32_t)(first - m.begin));
     m.name = rw_text_between(first, name.p + name.n);
     m.before = (char)(first > m.begin ? first[-1] : 0);
     m.is_in_brackets = f->brackets > (m.before == '[');
