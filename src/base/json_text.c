@@ -116,18 +116,32 @@ void rw_json_escape(struct rw_buf *out, const void *p, size_t n)
         (void)add_escaped(out, p, n, false);
 }
 
-void rw_json_add_uint(struct rw_buf *out, uint64_t v)
+static inline struct rw_str text_of(uint64_t v, bool is_negative, char room[RW_INT_TEXT_SIZE])
 {
-    char text[20], *const end = text + sizeof(text), *p = end;
+    char *const end = room + RW_INT_TEXT_SIZE, *p = end;
     do
         *--p = (char)('0' + v % 10);
     while (v /= 10);
-    rw_buf_add(out, p, (size_t)(end - p));
+    if (is_negative)
+        *--p = '-';
+    return (struct rw_str){p, (int32_t)(end - p)};
+}
+
+struct rw_str rw_json_int_text(int64_t v, char room[RW_INT_TEXT_SIZE])
+{
+    return text_of(v < 0 ? 0 - (uint64_t)v : (uint64_t)v, v < 0, room);
 }
 
 void rw_json_add_int(struct rw_buf *out, int64_t v)
 {
-    if (v < 0)
-        rw_buf_add_u8(out, '-');
-    rw_json_add_uint(out, v < 0 ? 0 - (uint64_t)v : (uint64_t)v);
+    char room[RW_INT_TEXT_SIZE];
+    const struct rw_str text = rw_json_int_text(v, room);
+    rw_buf_add(out, text.p, (size_t)text.n);
+}
+
+void rw_json_add_uint(struct rw_buf *out, uint64_t v)
+{
+    char room[RW_INT_TEXT_SIZE];
+    const struct rw_str text = text_of(v, false, room);
+    rw_buf_add(out, text.p, (size_t)text.n);
 }

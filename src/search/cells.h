@@ -1,9 +1,10 @@
 /*
- * Rows as `rollway search` asks for them with cells=1, when it prints nothing but their line or
- * fields. Such a row takes the place of a "record" object among the response's lines of JSON, and
- * needs neither escaping nor parsing. A broker that ignores the parameter sends the objects.
+ * Rows as `rollway search` asks for them with cells=1. Such a row takes the place of a "record"
+ * object among the response's lines of JSON, and needs neither escaping nor parsing. A broker that
+ * ignores the parameter sends the objects.
  *
- * A row is one cell with the line, or one cell for each field of the query:
+ * A row is one cell with the line, or one cell for each field of the query. With details=1, the
+ * cells of enum rw_detail come first, each with the text of the object's member. A cell is:
  *
  *     0    u8    RW_CELL_LAST in the row's last cell, else RW_CELL; no line of JSON begins so
  *     1    u32   the length, big-endian; 0 also for a missing field
@@ -15,6 +16,16 @@
 #include "base/bytes.h"
 
 enum { RW_CELL_LAST = 0x1e, RW_CELL = 0x1f, RW_CELL_HEAD_BYTES = 5 };
+
+enum rw_detail {
+    RW_DETAIL_TIME,
+    RW_DETAIL_LEVEL,
+    RW_DETAIL_TOPIC,
+    RW_DETAIL_PARTITION,
+    RW_DETAIL_OFFSET,
+    RW_DETAIL_CONTEXT, /* empty for a match */
+    RW_DETAILS
+};
 
 static inline void rw_cell_write(struct rw_buf *out, struct rw_str value, bool is_last)
 {

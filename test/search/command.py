@@ -168,15 +168,18 @@ def _():
               b'{"a":"%s","b":7}' % (b"long " * 60000)] + [b'{"a":%d}' % i for i in range(20000)]
     escapes = {c: "\\x%02x" % c for c in [*range(32), 127]} | {9: "\\t", 0x85: "\\xc2\\x85"}
     with start() as b:
-        b.create("t", rollway_search="on")
+        b.create("t", rollway_search="on", retention_ms=-1)
         same("NONE", b.produce("t", 0, batch(values))[0])
 
-        def printed(query):
-            return b.rollway("search", "-t", "t", query, stdin=b"").decode()
+        def printed(*words):
+            return b.rollway("search", "-t", "t", *words, stdin=b"").decode()
 
         records = search(b, "*", topic="t")[0]
         assert len(records) > 20000
         same("".join(r["line"].removesuffix("\n") + "\n" for r in records), printed("*"))
+        heads = ["%(time)s -     t-0@%(offset)d " % r for r in records[:20000]]
+        same([head + r["line"] for head, r in zip(heads, records)],
+             printed("--long", "-n", 20000, "*").splitlines())
         query = "* | fields a, missing, b.c, _offset, _time"
         rows = (r["fields"].values() for r in search(b, query, topic="t")[0])
         same("".join("\t".join((v or "").translate(escapes) for v in row) + "\n" for row in rows),

@@ -304,6 +304,7 @@ static void start_stream(struct rw_http_call *call, struct stream *s, struct rw_
         .shows_progress = rw_http_flag(call, "progress"),
         .explain = rw_http_flag(call, "explain")};
     s->out.has_cells = format == RW_OUTPUT_NDJSON && rw_http_flag(call, "cells");
+    s->out.has_details = rw_http_flag(call, "details");
     s->out.advice = s->advice_with_matches = rw_query_advice_beside(take_query, true);
     const struct rw_search_args args = {.who = &call->principal,
                                         .follow = s->follow,

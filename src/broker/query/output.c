@@ -10,6 +10,7 @@
 #include "base/datetime.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_text.h"
 #include "line/text.h"
 #include "search/cells.h"
 #include "search/elements.h"
@@ -246,10 +247,26 @@ static void put_row_json(struct rw_result_output *o, const struct rw_search_row 
     end_line(&j);
 }
 
-static void put_row_unescaped(struct rw_result_output *o)
+static void put_details(struct rw_result_output *o, const struct rw_search_row *row)
+{
+    char time[TIME_SIZE], partition[RW_INT_TEXT_SIZE], offset[RW_INT_TEXT_SIZE];
+    const struct rw_str details[RW_DETAILS] = {
+        [RW_DETAIL_TIME] = rw_str(time_of(&o->record, time)),
+        [RW_DETAIL_LEVEL] = rw_str(rw_search_level_name(rw_search_record_level(&o->record))),
+        [RW_DETAIL_TOPIC] = row->topic,
+        [RW_DETAIL_PARTITION] = rw_json_int_text(row->partition, partition),
+        [RW_DETAIL_OFFSET] = rw_json_int_text(row->raw.offset, offset),
+        [RW_DETAIL_CONTEXT] = rw_str(row->context ? "true" : "")};
+    for (int i = 0; i < RW_DETAILS; i++)
+        rw_cell_write(&o->buf, details[i], false);
+}
+
+static void put_row_unescaped(struct rw_result_output *o, const struct rw_search_row *row)
 {
     const size_t n = o->query->n_fields;
     char time[TIME_SIZE];
+    if (o->has_details)
+        put_details(o, row);
     if (n == 0)
         rw_cell_write(&o->buf, o->record.line, true);
     for (size_t i = 0; i < n; i++)
@@ -383,7 +400,7 @@ void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *r
 {
     rw_result_look_at(o, row);
     if (o->has_cells)
-        put_row_unescaped(o);
+        put_row_unescaped(o, row);
     else if (o->format == RW_OUTPUT_NDJSON)
         put_row_json(o, row);
     else

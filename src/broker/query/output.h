@@ -14,6 +14,7 @@ struct rw_result_output {
     const struct rw_query *query;
     bool all_fields;
     bool has_cells;                /* in NDJSON, rows are those of search/cells.h */
+    bool has_details;              /* ... and begin with enum rw_detail */
     const char *advice;            /* goes with the lines of rw_result_put_status(); NULL: none */
     char warning[RW_WARNING_SIZE]; /* likewise; empty: none */
     struct rw_search_record record;

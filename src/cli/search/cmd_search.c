@@ -100,7 +100,11 @@ static void add_options(struct command *c)
     add_time(c, "until", "end");
     rw_web_add_field(&r->call.form, "progress",
                      c->progress.on && !rw_cli_has(c->cli, "csv") ? "1" : NULL);
-    rw_web_add_field(&r->call.form, "cells", rw_search_prints_cells(c->cli, c->query) ? "1" : NULL);
+    if (c->query->kind == RW_QUERY_ROWS && !rw_cli_json(c->cli) && !rw_cli_has(c->cli, "csv")) {
+        rw_web_add_field(&r->call.form, "cells", "1");
+        rw_web_add_field(&r->call.form, "details",
+                         rw_search_needs_details(&c->printer) ? "1" : NULL);
+    }
     rw_buf_deinit(&topics);
 }
 
@@ -207,6 +211,10 @@ static int take_position(struct command *c)
 
 static int read_message(struct command *c, struct rw_str line, struct rw_err *err)
 {
+    if (rw_cli_json(c->cli) && rw_text_begins(line, "{\"type\":\"record\",")) {
+        rw_buf_add(&c->held, line.p, (size_t)line.n); /* without the cost of parsing it */
+        return RW_OK;
+    }
     rw_line_record_clear(&c->printer.message);
     if (rw_line_json_object(line, &c->printer.message, NULL))
         return RW_E_CORRUPT;
@@ -226,25 +234,28 @@ static int read_message(struct command *c, struct rw_str line, struct rw_err *er
     return RW_OK;
 }
 
+/* RW_E_AGAIN: the next message has not arrived completely. */
+static int take_message(struct command *c, struct rw_slice *rest, struct rw_err *err)
+{
+    if (rw_cell_begins(*rest))
+        return rw_search_print_cells(&c->printer, rest, &c->held);
+    const uint8_t *last = memchr(rest->p, '\n', rest->n);
+    if (!last)
+        return RW_E_AGAIN;
+    const struct rw_slice line = rw_slice(rest->p, (size_t)(last + 1 - rest->p));
+    *rest = rw_slice(last + 1, rest->n - line.n);
+    return read_message(c, rw_text_of(line), err);
+}
+
 static int consume_messages(struct rw_web_call *call, struct rw_err *err)
 {
     struct command *c = RW_CONTAINER(call, struct command, request.call);
     struct rw_buf *body = &call->answer.body;
     struct rw_slice rest = rw_slice(body->p, body->n);
-    int rc = RW_OK;
-    while (!rc) {
-        if (rw_cell_begins(rest)) {
-            if (!rw_search_print_cells(&c->printer, &rest, &c->held))
-                break;
-            continue;
-        }
-        const uint8_t *last = memchr(rest.p, '\n', rest.n);
-        if (!last)
-            break;
-        const size_t n = (size_t)(last + 1 - rest.p);
-        rc = read_message(c, rw_text_of(rw_slice(rest.p, n)), err);
-        rest = rw_slice(last + 1, rest.n - n);
-    }
+    int rc;
+    while ((rc = take_message(c, &rest, err)) == RW_OK)
+        continue;
+    rc = rc == RW_E_AGAIN ? RW_OK : rc;
     rw_buf_consume(body, body->n - rest.n);
     return rc || c->follows ? rc : flush_output(c, &c->held);
 }
@@ -332,8 +343,8 @@ static int run_search(struct rw_cli *cli)
     if (!exit_code)
         exit_code = add_query(&c);
     if (!exit_code) {
-        add_options(&c);
         const bool fits = rw_search_printer_init(&c.printer, cli, &c.plan, &c.query->arena);
+        add_options(&c);
         exit_code = fits || is_csv || rw_cli_json(cli)
                         ? ask_broker(&c)
                         : rw_cli_usage(cli, "more than %d columns need --csv or --json",

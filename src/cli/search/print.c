@@ -3,6 +3,7 @@
 #include "cli/search/print.h"
 
 #include <math.h>
+#include "base/lanes.h"
 #include "base/units.h"
 #include "base/utf8.h"
 #include "cli/printable.h"
@@ -21,6 +22,8 @@ bool rw_search_printer_init(struct rw_search_printer *p, struct rw_cli *cli,
     size_t n = 0;
     *p = (struct rw_search_printer){.cli = cli, .plan = plan, .has_colours = rw_cli_colour(cli, 1)};
     rw_line_record_init(&p->message);
+    p->is_long = rw_cli_has(cli, "long") ||
+                 (rw_cli_stdout_is_terminal(cli) && !rw_cli_plain(cli) && !q->n_fields);
     if (q->step_ms)
         names[n++] = "_time";
     for (size_t i = 0; i < q->n_by; i++)
@@ -37,6 +40,7 @@ void rw_search_printer_deinit(struct rw_search_printer *p)
     rw_line_record_deinit(&p->message);
     rw_table_deinit(&p->table);
     rw_buf_deinit(&p->marks);
+    rw_buf_deinit(&p->mended);
     rw_buf_deinit(&p->place);
 }
 
@@ -48,10 +52,15 @@ struct rw_str rw_search_member(struct rw_search_printer *p, const char *name)
     return RW_STR_LIT("");
 }
 
-int64_t rw_search_number(struct rw_search_printer *p, const char *name)
+static int64_t number_of(struct rw_str text)
 {
     int64_t n;
-    return rw_units_parse_int(rw_search_member(p, name), &n) ? n : 0;
+    return rw_units_parse_int(text, &n) ? n : 0;
+}
+
+int64_t rw_search_number(struct rw_search_printer *p, const char *name)
+{
+    return number_of(rw_search_member(p, name));
 }
 
 static struct rw_str inner_member(struct rw_search_printer *p, const char *object,
@@ -65,6 +74,20 @@ static struct rw_str inner_member(struct rw_search_printer *p, const char *objec
 
 /* ---- records ---- */
 
+/* From JSON or from cells. Details that are not printed may be empty. */
+struct row {
+    struct rw_str details[RW_DETAILS];
+    struct rw_str values[RW_QUERY_NAMES_MAX]; /* the query's fields, or else the line */
+};
+
+static int32_t skip_visible_ascii(struct rw_str text, int32_t at)
+{
+    while (text.n - at >= RW_LANES &&
+           !rw_lanes_mask(~rw_lanes_between(rw_lanes_load(text.p + at), ' ', '~')))
+        at += RW_LANES;
+    return at;
+}
+
 /* Keeps tabs, and indents further lines, so that a stack trace stays readable. */
 static void put_text(const struct rw_search_printer *p, struct rw_buf *out, const char *colour,
                      struct rw_str text)
@@ -72,7 +95,7 @@ static void put_text(const struct rw_search_printer *p, struct rw_buf *out, cons
     const bool coloured = colour && p->has_colours;
     if (coloured)
         rw_buf_printf(out, "\033[%sm", colour);
-    for (int32_t from = 0, i = 0; i <= text.n; i++) {
+    for (int32_t from = 0, i = skip_visible_ascii(text, 0); i <= text.n; i++) {
         if (i < text.n && text.p[i] != '\n' && text.p[i] != '\r' && text.p[i] != '\t')
             continue;
         rw_printable_n(out, text.p + from, (size_t)(i - from));
@@ -99,9 +122,9 @@ static void mark_matches(const struct rw_filter *f, struct rw_str line, uint8_t 
     }
 }
 
-static void put_line(struct rw_search_printer *p, struct rw_buf *out, struct rw_str line)
+static void put_line(struct rw_search_printer *p, struct rw_buf *out, struct rw_str line,
+                     bool is_context)
 {
-    const bool is_context = rw_search_member(p, "context").n > 0;
     line = rw_text_without_line_end(line);
     rw_buf_clear(&p->marks);
     uint8_t *marks = rw_buf_extend(&p->marks, 2 * (size_t)line.n + 1);
@@ -110,8 +133,8 @@ static void put_line(struct rw_search_printer *p, struct rw_buf *out, struct rw_
     if (!is_context)
         mark_matches(p->plan->required, line, marks);
     for (int32_t from = 0, to = 0; from < line.n; from = to) {
-        while (to < line.n && marks[to] == marks[from])
-            to++;
+        const uint8_t *other = memchr(marks + from, !marks[from], (size_t)(line.n - from));
+        to = other ? (int32_t)(other - marks) : line.n;
         put_text(p, out,
                  is_context    ? DIM
                  : marks[from] ? MATCH
@@ -120,73 +143,45 @@ static void put_line(struct rw_search_printer *p, struct rw_buf *out, struct rw_
     }
 }
 
-static struct rw_str place_of(struct rw_search_printer *p)
+static struct rw_str place_of(struct rw_search_printer *p, const struct row *r)
 {
-    const struct rw_str topic = rw_search_member(p, "topic");
-    const char *place = rw_arena_printf(&p->message.arena, "%.*s-%d", topic.n, topic.p,
-                                        (int)rw_search_number(p, "partition"));
-    return place ? rw_str(place) : topic;
+    const struct rw_str topic = r->details[RW_DETAIL_TOPIC],
+                        number = r->details[RW_DETAIL_PARTITION];
+    rw_buf_clear(&p->marks);
+    rw_buf_add(&p->marks, topic.p, (size_t)topic.n);
+    rw_buf_add_u8(&p->marks, '-');
+    rw_buf_add(&p->marks, number.p, (size_t)number.n);
+    return rw_text_of(rw_slice(p->marks.p, p->marks.n));
 }
 
-static void put_prefix(struct rw_search_printer *p, struct rw_buf *out)
+static void put_prefix(struct rw_search_printer *p, const struct row *r, struct rw_buf *out)
 {
     static const char *const labels[RW_SEARCH_LEVELS] = {
         " -     ", " TRACE ", " DEBUG ", " INFO  ", " WARN  ", " ERROR ", " CRIT  ", " FATAL "};
     static const char *const colours[RW_SEARCH_LEVELS] = {DIM,  DIM,  "34",   "32",
                                                           "33", "31", "1;35", "1;35"};
     enum rw_search_level level = RW_SEARCH_UNKNOWN;
-    rw_search_level_parse(rw_search_member(p, "level"), &level);
-    put_text(p, out, DIM, rw_search_member(p, "time"));
+    rw_search_level_parse(r->details[RW_DETAIL_LEVEL], &level);
+    put_text(p, out, DIM, r->details[RW_DETAIL_TIME]);
     put_text(p, out, colours[level], rw_str(labels[level]));
-    put_text(p, out, "36", place_of(p));
+    put_text(p, out, "36", place_of(p, r));
     rw_buf_add_u8(out, '@');
-    put_text(p, out, "36", rw_search_member(p, "offset"));
+    put_text(p, out, "36", r->details[RW_DETAIL_OFFSET]);
     rw_buf_add_u8(out, ' ');
 }
 
 /* As grep does between lines that are no neighbours. */
-static void put_separator(struct rw_search_printer *p, struct rw_buf *out)
+static void put_separator(struct rw_search_printer *p, const struct row *r, struct rw_buf *out)
 {
-    const struct rw_str place = place_of(p);
-    const uint64_t distance = (uint64_t)rw_search_number(p, "offset") - (uint64_t)p->last_offset;
+    const struct rw_str place = place_of(p, r);
+    const int64_t offset = number_of(r->details[RW_DETAIL_OFFSET]);
+    const uint64_t distance = (uint64_t)offset - (uint64_t)p->last_offset;
     if (p->place.n &&
         (!rw_str_is(place, rw_buf_cstr(&p->place)) || (distance != 1 && distance != UINT64_MAX)))
         rw_buf_add_str(out, "--\n");
     rw_buf_clear(&p->place);
     rw_buf_add(&p->place, place.p, (size_t)place.n);
-    p->last_offset = rw_search_number(p, "offset");
-}
-
-void rw_search_print_record(struct rw_search_printer *p, struct rw_buf *out)
-{
-    const struct rw_query *q = p->plan->query;
-    const bool is_terminal = rw_cli_stdout_is_terminal(p->cli);
-    const bool is_long =
-        rw_cli_has(p->cli, "long") || (is_terminal && !rw_cli_plain(p->cli) && !q->n_fields);
-    const struct rw_str line = rw_search_member(p, "line");
-    if (q->before || q->after)
-        put_separator(p, out);
-    if (is_long)
-        put_prefix(p, out);
-    for (size_t i = 0; i < q->n_fields; i++) {
-        const struct rw_str value = inner_member(p, "fields", q->fields[i]);
-        rw_buf_add_str(out, i ? "\t" : "");
-        rw_printable_n(out, value.p, (size_t)value.n);
-    }
-    if (is_long || is_terminal || p->has_colours)
-        put_line(p, out, line);
-    else
-        rw_buf_add(out, line.p, (size_t)line.n - (line.n > 0 && line.p[line.n - 1] == '\n'));
-    rw_buf_add_u8(out, '\n');
-}
-
-/* ---- records as cells ---- */
-
-bool rw_search_prints_cells(struct rw_cli *cli, const struct rw_query *q)
-{
-    return q->kind == RW_QUERY_ROWS && !q->before && !q->after && !rw_cli_json(cli) &&
-           !rw_cli_has(cli, "csv") && !rw_cli_has(cli, "long") && !rw_cli_stdout_is_terminal(cli) &&
-           !rw_cli_colour(cli, 1);
+    p->last_offset = offset;
 }
 
 /* Returns the text with U+FFFD for each byte that is not UTF-8, as it would be in JSON. */
@@ -205,24 +200,66 @@ static struct rw_str as_utf8(struct rw_str text, struct rw_buf *scratch)
     return (struct rw_str){(const char *)scratch->p, (int32_t)scratch->n};
 }
 
-bool rw_search_print_cells(struct rw_search_printer *p, struct rw_slice *rest, struct rw_buf *out)
+static void put_row(struct rw_search_printer *p, const struct row *r, struct rw_buf *out)
 {
-    struct rw_str value;
-    bool is_last = false;
-    for (struct rw_slice ahead = *rest; !is_last;)
-        if (!rw_cell_read(&ahead, &value, &is_last))
-            return false;
-    const bool are_fields = p->plan->query->n_fields > 0;
-    for (is_last = false; !is_last && rw_cell_read(rest, &value, &is_last);) {
-        value = as_utf8(value, &p->marks);
-        if (are_fields)
-            rw_printable_n(out, value.p, (size_t)value.n);
-        else
-            rw_buf_add(out, value.p,
-                       (size_t)value.n - (value.n > 0 && value.p[value.n - 1] == '\n'));
-        rw_buf_add_u8(out, is_last ? '\n' : '\t');
+    const struct rw_query *q = p->plan->query;
+    if (q->before || q->after)
+        put_separator(p, r, out);
+    if (p->is_long)
+        put_prefix(p, r, out);
+    for (size_t i = 0; i < q->n_fields; i++) {
+        const struct rw_str value = as_utf8(r->values[i], &p->mended);
+        if (i > 0)
+            rw_buf_add_u8(out, '\t');
+        rw_printable_n(out, value.p, (size_t)value.n);
     }
-    return true;
+    const struct rw_str line = q->n_fields ? RW_STR_LIT("") : as_utf8(r->values[0], &p->mended);
+    if (p->is_long || p->has_colours || rw_cli_stdout_is_terminal(p->cli))
+        put_line(p, out, line, r->details[RW_DETAIL_CONTEXT].n > 0);
+    else if (line.n > 0)
+        rw_buf_add(out, line.p, (size_t)line.n - (line.p[line.n - 1] == '\n'));
+    rw_buf_add_u8(out, '\n');
+}
+
+void rw_search_print_record(struct rw_search_printer *p, struct rw_buf *out)
+{
+    static const char *const members[RW_DETAILS] = {
+        [RW_DETAIL_TIME] = "time",     [RW_DETAIL_LEVEL] = "level",
+        [RW_DETAIL_TOPIC] = "topic",   [RW_DETAIL_PARTITION] = "partition",
+        [RW_DETAIL_OFFSET] = "offset", [RW_DETAIL_CONTEXT] = "context"};
+    const struct rw_query *q = p->plan->query;
+    struct row r = {.values = {rw_search_member(p, "line")}};
+    for (int i = 0; i < RW_DETAILS; i++)
+        r.details[i] = rw_search_member(p, members[i]);
+    for (size_t i = 0; i < q->n_fields; i++)
+        r.values[i] = inner_member(p, "fields", q->fields[i]);
+    put_row(p, &r, out);
+}
+
+bool rw_search_needs_details(const struct rw_search_printer *p)
+{
+    return p->is_long || p->plan->query->before || p->plan->query->after;
+}
+
+int rw_search_print_cells(struct rw_search_printer *p, struct rw_slice *rest, struct rw_buf *out)
+{
+    const size_t n_fields = p->plan->query->n_fields;
+    const size_t n_details = rw_search_needs_details(p) ? RW_DETAILS : 0;
+    const size_t n = n_details + (n_fields ? n_fields : 1);
+    struct rw_slice ahead = *rest;
+    struct row r; /* zeroing all its values would take as long as printing one */
+    memset(r.details, 0, sizeof(r.details));
+    for (size_t i = 0; i < n; i++) {
+        bool is_last;
+        if (!rw_cell_read(&ahead, i < n_details ? &r.details[i] : &r.values[i - n_details],
+                          &is_last))
+            return RW_E_AGAIN;
+        if (is_last != (i + 1 == n))
+            return RW_E_CORRUPT;
+    }
+    put_row(p, &r, out);
+    *rest = ahead;
+    return RW_OK;
 }
 
 /* ---- groups ---- */

@@ -10,9 +10,9 @@ struct rw_search_printer {
     const struct rw_search_plan *plan;
     struct rw_line_record message; /* the line of the answer that is being printed */
     struct rw_table table;
-    struct rw_buf marks, place;
+    struct rw_buf marks, mended, place;
     int64_t last_offset;
-    bool has_colours;
+    bool has_colours, is_long;
 };
 
 /* False: a table would have too many columns. To be deinitialised in any case. */
@@ -23,11 +23,12 @@ void rw_search_printer_deinit(struct rw_search_printer *p);
 struct rw_str rw_search_member(struct rw_search_printer *p, const char *name);
 int64_t rw_search_number(struct rw_search_printer *p, const char *name);
 void rw_search_print_record(struct rw_search_printer *p, struct rw_buf *out);
-/* Whether the output has only the lines or fields, so that search/cells.h is enough for it. */
-bool rw_search_prints_cells(struct rw_cli *cli, const struct rw_query *q);
-/* Takes the row that *rest begins with, and prints what rw_search_print_record() would. False: the
- * row has not arrived completely. */
-bool rw_search_print_cells(struct rw_search_printer *p, struct rw_slice *rest, struct rw_buf *out);
+/* Whether rows of search/cells.h have to begin with their details. */
+bool rw_search_needs_details(const struct rw_search_printer *p);
+/* Takes the row of cells that *rest begins with, and prints it as rw_search_print_record() would.
+ * RW_E_AGAIN: it has not arrived completely. RW_E_CORRUPT: it has other cells than the query. */
+RW_MUST int rw_search_print_cells(struct rw_search_printer *p, struct rw_slice *rest,
+                                  struct rw_buf *out);
 /* Adds it to the table. */
 void rw_search_print_group(struct rw_search_printer *p);
 void rw_search_print_table(struct rw_search_printer *p, struct rw_buf *out);
