@@ -98,7 +98,8 @@ def wait_until_idle(server: Any) -> None:
 
 def wait_for_index(broker: Web, partitions: int) -> None:
     time.sleep(1)  # until the indexer has seen the last write
-    until(lambda: broker.metric("rollway_search_index_lag_bytes") <= partitions * UNINDEXED_BYTES_MAX,
+    most = partitions * UNINDEXED_BYTES_MAX
+    until(lambda: broker.metric("rollway_search_index_lag_bytes") <= most,
           "the index stays incomplete", 10 * PATIENCE, every=0.5)
     wait_until_idle(broker)
 

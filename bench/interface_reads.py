@@ -25,7 +25,10 @@ def check_each_line(s: Setup, output: bytes) -> None:
 def command(words: Words, exact: bool = False) -> Case:
     def read(s: Setup) -> float:
         ms, output = s.cpu_ms(partial(printed, s.broker, *words(s)))
-        check_lines(s.lines, output, "the output") if exact else check_each_line(s, output)
+        if exact:
+            check_lines(s.lines, output, "the output")
+        else:
+            check_each_line(s, output)
         return ms
 
     return read
@@ -44,8 +47,8 @@ def pipe(*more: str) -> Case:
 
 
 def search(*more: str) -> Case:
-    return command(lambda s: ["search", "--no-cache", "--oldest-first", "-t", s.searched, "*", *more],
-                   exact=not more)
+    return command(lambda s: ["search", "--no-cache", "--oldest-first", "-t", s.searched, "*",
+                              *more], exact=not more)
 
 
 def search_by_http(**params: str) -> Case:

@@ -42,8 +42,8 @@ def schemas_of(r: Requests) -> dict[str, dict[str, str]]:
 
 
 class Setup:
-    """`broker` has the lines in the topic "lines". `secure` has TLS on its HTTP port and on a second
-    Kafka port. Only the topic `searched` has an index."""
+    """`broker` has the lines in the topic "lines". `secure` has TLS on its HTTP port and on a
+    second Kafka port. Only the topic `searched` has an index."""
 
     def __init__(self, requests: Requests, root: Certificate):
         self.requests, self.lines, self.root = requests, requests.lines, root
@@ -54,7 +54,8 @@ class Setup:
         self.secure = Web(f"listeners=PLAINTEXT://127.0.0.1:{port},SSL://127.0.0.1:{tls_port}",
                           "rollway.http.ssl=true", "ssl.keystore.type=PEM",
                           "ssl.keystore.location=" + root.issue(new_name()).pem, port=port)
-        properties = f"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location={root.crt}\n"
+        properties = ("security.protocol=SSL\nssl.truststore.type=PEM\n"
+                      f"ssl.truststore.location={root.crt}\n")
         self.by_tls = ["-b", f"127.0.0.1:{tls_port}", "--command-config",
                        write_file(new_path(), properties)]
         for broker in self.broker, self.secure:

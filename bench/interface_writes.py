@@ -58,18 +58,18 @@ def as_loki_protobuf(lines: Lines) -> bytes:
 
 
 def into_topic(s: Setup, prepare: Callable[[str], Write], *, tls: bool = False, exact: bool = True,
-               topic: str = "", **keys: str) -> float:
+               topic: str = "") -> float:
     broker, topic = s.secure if tls else s.broker, topic or new_name()
-    broker.create(topic, rollway_search="off", **keys)
+    broker.create(topic, rollway_search="off")
     ms = s.cpu_ms(prepare(topic))[0]
     s.check_topic(broker, topic, exact)
     broker.delete(topic)
     return ms
 
 
-def command(words: Callable[[Setup, str], list[str]], exact: bool = True, **keys: str) -> Case:
+def command(words: Callable[[Setup, str], list[str]], exact: bool = True) -> Case:
     return lambda s: into_topic(s, lambda topic: partial(s.broker.rollway, *words(s, topic)),
-                                tls=False, exact=exact, topic="", **keys)
+                                exact=exact)
 
 
 def produce(*more: str) -> Case:
@@ -77,8 +77,8 @@ def produce(*more: str) -> Case:
 
 
 def produce_by_tls(s: Setup) -> float:
-    return into_topic(s, lambda topic: partial(s.secure.rollway, "produce", topic, s.file, *s.by_tls),
-                      tls=True)
+    return into_topic(s, lambda topic: partial(s.secure.rollway, "produce", topic, s.file,
+                                               *s.by_tls), tls=True)
 
 
 def produce_encoded(kind: str) -> Case:
@@ -170,7 +170,8 @@ def into_log(s: Setup, write: Callable[[str], float]) -> float:
 
 def log_import(s: Setup, is_json: bool) -> float:
     words = ["-f", "json", "--file", s.json_file] if is_json else ["--file", s.file]
-    return into_log(s, lambda path: cpu_ms(partial(s.broker.rollway, "log", "import", path, *words))[0])
+    run = partial(s.broker.rollway, "log", "import", *words)
+    return into_log(s, lambda path: cpu_ms(partial(run, path))[0])
 
 
 def python_ms(s: Setup, path: str, statement: str) -> float:
@@ -220,6 +221,7 @@ CASES: dict[str, Case] = {
     "`log import`": partial(log_import, is_json=False),
     "`log import -f json`": partial(log_import, is_json=True),
     "`log ship`": command(lambda s, topic: ["log", "ship", s.log, topic]),
-    "Python `Log.extend`": python("for i in range(0, len(lines), 1000): log.extend(lines[i:i + 1000])"),
+    "Python `Log.extend`": python(
+        "for i in range(0, len(lines), 1000): log.extend(lines[i:i + 1000])"),
     "Python `Log.append`": python("for line in lines: log.append(line)"),
 }

@@ -28,6 +28,7 @@ from three_nodes import Results, limit, report, run_rows
 
 Table = list[list[str]]
 Side = Callable[[], float]
+VICTORIA_INGEST = "/insert/jsonline?_time_field=time&_msg_field=msg&_stream_fields=level"
 
 
 def seeded(part: str) -> random.Random:
@@ -64,7 +65,8 @@ class Search(NamedTuple):
 
 def new_samples(rand: random.Random, names: list[str], count: int) -> list[bytes]:
     """Wide lines, with a small number for each name."""
-    return [json.dumps({"time": at, "msg": "sample", **dict(zip(names, rand.randbytes(len(names))))},
+    return [json.dumps({"time": at, "msg": "sample",
+                        **dict(zip(names, rand.randbytes(len(names))))},
                        separators=(",", ":")).encode() for at in recent_times(count)]
 
 
@@ -130,10 +132,13 @@ def new_searches(rand: random.Random) -> tuple[dict[str, list[bytes]], list[Sear
         Search("printing all lines", "requests", "*", check_all, 1)]
 
 
+def our_search(broker: Web, s: Search) -> bytes:
+    return printed(broker, "search", "--no-cache", "--plain", "-t", s.topic, s.query)
+
+
 def our_search_ms(broker: Web, s: Search) -> float:
     """Without the start of the command, since VictoriaLogs is asked without one."""
-    ms, output = cpu_ms(partial(printed, broker, "search", "--no-cache", "--plain", "-t", s.topic,
-                                s.query), broker)
+    ms, output = cpu_ms(partial(our_search, broker, s), broker)
     s.check([line.split("\t") for line in output.decode().splitlines()])
     return ms - cpu_ms(partial(printed, broker, "version"))[0]
 
@@ -155,15 +160,16 @@ def searches() -> None:
             bodies = [as_text(part) for part in in_parts(lines, 1 + (1 << 20) // len(lines[0]))]
             broker.create(topic, rollway_search="on")
             post(broker, "/api/v1/ingest?topic=" + topic, bodies)
-            post(store.server, "/insert/jsonline?_time_field=time&_msg_field=msg&_stream_fields=level",
-                 bodies, {"Content-Type": "application/stream+json", "AccountID": str(tenant)})
+            post(store.server, VICTORIA_INGEST, bodies,
+                 {"Content-Type": "application/stream+json", "AccountID": str(tenant)})
         post(store.server, "/internal/force_flush", [b" "])
         wait_for_index(broker, len(topics))
         wait_until_idle(store.server)
         for s in all_searches:
-            rows = printed(broker, "search", "--no-cache", "--plain", "-t", s.topic, s.query).count(b"\n")
+            rows = our_search(broker, s).count(b"\n")
             theirs = partial(their_search_ms, store.server, list(topics).index(s.topic), s, rows)
-            results = rounds_of({"Rollway": partial(our_search_ms, broker, s), "VictoriaLogs": theirs})
+            results = rounds_of({"Rollway": partial(our_search_ms, broker, s),
+                                 "VictoriaLogs": theirs})
             report(s.case, "ms", results, "VictoriaLogs", f"<={s.goal}")
 
 
@@ -172,7 +178,8 @@ def searches() -> None:
 
 def add_topics(broker: Web, topics: list[str], records: int) -> None:
     """Each gets its records, and a group of the same name with a committed offset."""
-    data = [{"index": 0, "records": batch([b'{"msg":"order %d is paid"}' % i for i in range(records)])}]
+    lines = [b'{"msg":"order %d is paid"}' % i for i in range(records)]
+    data = [{"index": 0, "records": batch(lines)}]
     broker.rollway("topic", "create", *topics)
     broker.coordinator(topics[0])
     with broker.client() as client:
@@ -236,9 +243,9 @@ def encoders() -> None:
     masked = [line.replace(b'"%s":"%s"' % (user.encode(), json.loads(line)[user].encode()),
                            b'"%s":"***"' % user.encode()) for line in lines]
     bodies = [as_produce_request("t", part) for part in in_parts(lines)]
-    consume = json.dumps({"topic": "t", "untilEnd": True, "start": {"edge": "EDGE_OLDEST"}}).encode()
+    consume = b'{"topic": "t", "untilEnd": true, "start": {"edge": "EDGE_OLDEST"}}'
 
-    def write_ms(write: Callable[[], object], wanted: list[bytes], **keys: str) -> float:
+    def write_ms(write: Callable[[], object], wanted: list[bytes], **keys: Any) -> float:
         broker.create("t", rollway_search="off", **keys)
         ms = cpu_ms(write, broker)[0]
         check_lines(wanted, printed(broker, "consume", "-e", "t"), "the topic")

@@ -163,8 +163,9 @@ def _():
 
 @scenario("into a pipe go the same lines and fields as in JSON, however they are cut on the way")
 def _():
-    values = [b"plain", b"", None, b"ends\n", b"two\r\nlines\n\n", b"\x1e\0\0\0\1x", b"bad \xff\xe2\x82",
-              b'{"type":"end"}', b'{"a":"x\\ty\\u0000\\u0085\xff","b":{"c":[1,2]}}', b"a=1 b=\x1b[1m2",
+    values = [b"plain", b"", None, b"ends\n", b"two\r\nlines\n\n", b"\x1e\0\0\0\1x",
+              b"bad \xff\xe2\x82", b'{"type":"end"}', b"a=1 b=\x1b[1m2",
+              b'{"a":"x\\ty\\u0000\\u0085\xff","b":{"c":[1,2]}}',
               b'{"a":"%s","b":7}' % (b"long " * 60000)] + [b'{"a":%d}' % i for i in range(20000)]
     escapes = {c: "\\x%02x" % c for c in [*range(32), 127]} | {9: "\\t", 0x85: "\\xc2\\x85"}
     with start() as b:
