@@ -73,7 +73,7 @@ static inline void copy_characters(struct escaper *e)
     e->is_utf8 &= n > 0;
 }
 
-static inline bool add_escaped(struct rw_buf *out, const uint8_t *p, size_t n, bool quotes)
+static bool add_escaped(struct rw_buf *out, const uint8_t *p, size_t n, bool quotes)
 {
     p = n ? p : (const uint8_t *)"";
     struct escaper e = {p, p, p + n, NULL, true};
@@ -100,9 +100,25 @@ static inline bool add_escaped(struct rw_buf *out, const uint8_t *p, size_t n, b
     return e.is_utf8;
 }
 
+/* Such as a key. False: nothing was added. */
+static inline bool add_if_short_and_plain(struct rw_buf *out, const uint8_t *p, size_t n)
+{
+    if (n >= RW_LANES || out->failed || out->cap - out->n <= n + 2)
+        return false;
+    uint8_t *to = out->p + out->n;
+    for (size_t i = 0; i < n; i++) {
+        if (!is_plain(p[i]))
+            return false;
+        to[1 + i] = p[i];
+    }
+    to[0] = to[1 + n] = '"';
+    out->n += n + 2;
+    return true;
+}
+
 bool rw_json_add_string(struct rw_buf *out, const void *p, size_t n)
 {
-    return add_escaped(out, p, n, true);
+    return add_if_short_and_plain(out, p, n) || add_escaped(out, p, n, true);
 }
 
 void rw_json_quote(struct rw_buf *out, const void *p, size_t n)

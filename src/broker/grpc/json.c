@@ -132,18 +132,28 @@ static int add_value(const field *f, const struct rw_json_scan *s, const struct 
     return RW_OK;
 }
 
-static int add_repeated(const field *f, const struct rw_json_scan *s, const struct rw_json_value *v,
-                        struct rw_buf *out)
+/* `s` is before the array. The whole text has been checked, so the scan steps right in, instead of
+ * passing over all records of a request once more. */
+static int add_array(const field *f, struct rw_json_scan *s, struct rw_buf *out)
+{
+    struct rw_json_value value;
+    int code = RW_OK;
+    s->begun = false;
+    while (!code && !(code = rw_json_next_element(s, &value)))
+        code = add_value(f, s, &value, out);
+    return code == RW_E_NOT_FOUND ? RW_OK : code;
+}
+
+static int add_map(const field *f, const struct rw_json_scan *s, const struct rw_json_value *v,
+                   struct rw_buf *out)
 {
     const ProtobufCMessageDescriptor *entry = entry_of(f);
-    if (v->kind != (entry ? RW_JSON_OBJECT : RW_JSON_ARRAY))
+    if (!entry || v->kind != RW_JSON_OBJECT)
         return refuse_value(s, f, entry ? "an object" : "an array");
     struct rw_json_scan inside = rw_json_inside(s, v);
     struct rw_json_value key, value;
     int code = RW_OK;
-    while (!entry && !code && !(code = rw_json_next_element(&inside, &value)))
-        code = add_value(f, &inside, &value, out);
-    while (entry && !code && !(code = rw_json_next_member(&inside, &key, &value))) {
+    while (!code && !(code = rw_json_next_member(&inside, &key, &value))) {
         const size_t opened = rw_pb_open(out, f->id);
         if (!(code = add_value(&entry->fields[0], &inside, &key, out)))
             code = add_value(&entry->fields[1], &inside, &value, out);
@@ -180,18 +190,20 @@ int rw_grpc_from_json(const ProtobufCMessageDescriptor *d, const struct rw_json_
     struct rw_json_value name, v;
     uint64_t seen = 0;
     int code = RW_OK;
-    while (!code && !(code = rw_json_next_member(&inside, &name, &v))) {
+    while (!code && !(code = rw_json_next_name(&inside, &name))) {
         const field *f = find_field(d, name.text);
         if (!f)
             return rw_err_set(s->err, RW_E_INVAL, "%s has no field '%.*s'", d->short_name,
                               name.text.n < NAME_SIZE ? name.text.n : NAME_SIZE, name.text.p);
-        if (v.kind == RW_JSON_NULL)
+        const bool is_repeated = f->label == PROTOBUF_C_LABEL_REPEATED;
+        const bool is_array = is_repeated && !entry_of(f) && *inside.at == '[';
+        if (!is_array && ((code = rw_json_next(&inside, &v)) || v.kind == RW_JSON_NULL))
             continue;
         if (seen & bit_of(d, f))
             return refuse_value(s, f, "given once, and without its alternatives");
         seen |= bit_of(d, f);
-        code =
-            (f->label == PROTOBUF_C_LABEL_REPEATED ? add_repeated : add_value)(f, &inside, &v, out);
+        code = is_array ? add_array(f, &inside, out)
+                        : (is_repeated ? add_map : add_value)(f, &inside, &v, out);
     }
     if (code != RW_E_NOT_FOUND)
         return code;

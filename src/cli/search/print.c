@@ -80,11 +80,14 @@ struct row {
     struct rw_str values[RW_QUERY_NAMES_MAX]; /* the query's fields, or else the line */
 };
 
-static int32_t skip_visible_ascii(struct rw_str text, int32_t at)
+static int32_t count_visible_ascii(struct rw_str text)
 {
+    int32_t at = 0;
     while (text.n - at >= RW_LANES &&
            !rw_lanes_mask(~rw_lanes_between(rw_lanes_load(text.p + at), ' ', '~')))
         at += RW_LANES;
+    while (at < text.n && text.p[at] >= ' ' && text.p[at] <= '~')
+        at++;
     return at;
 }
 
@@ -95,7 +98,7 @@ static void put_text(const struct rw_search_printer *p, struct rw_buf *out, cons
     const bool coloured = colour && p->has_colours;
     if (coloured)
         rw_buf_printf(out, "\033[%sm", colour);
-    for (int32_t from = 0, i = skip_visible_ascii(text, 0); i <= text.n; i++) {
+    for (int32_t from = 0, i = count_visible_ascii(text); i <= text.n; i++) {
         if (i < text.n && text.p[i] != '\n' && text.p[i] != '\r' && text.p[i] != '\t')
             continue;
         rw_printable_n(out, text.p + from, (size_t)(i - from));
@@ -200,6 +203,16 @@ static struct rw_str as_utf8(struct rw_str text, struct rw_buf *scratch)
     return (struct rw_str){(const char *)scratch->p, (int32_t)scratch->n};
 }
 
+static void put_field(struct rw_search_printer *p, struct rw_str value, struct rw_buf *out)
+{
+    if (count_visible_ascii(value) == value.n) {
+        rw_buf_add(out, value.p, (size_t)value.n);
+        return;
+    }
+    value = as_utf8(value, &p->mended);
+    rw_printable_n(out, value.p, (size_t)value.n);
+}
+
 static void put_row(struct rw_search_printer *p, const struct row *r, struct rw_buf *out)
 {
     const struct rw_query *q = p->plan->query;
@@ -208,10 +221,9 @@ static void put_row(struct rw_search_printer *p, const struct row *r, struct rw_
     if (p->is_long)
         put_prefix(p, r, out);
     for (size_t i = 0; i < q->n_fields; i++) {
-        const struct rw_str value = as_utf8(r->values[i], &p->mended);
         if (i > 0)
             rw_buf_add_u8(out, '\t');
-        rw_printable_n(out, value.p, (size_t)value.n);
+        put_field(p, r->values[i], out);
     }
     const struct rw_str line = q->n_fields ? RW_STR_LIT("") : as_utf8(r->values[0], &p->mended);
     if (p->is_long || p->has_colours || rw_cli_stdout_is_terminal(p->cli))
