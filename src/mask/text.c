@@ -31,7 +31,7 @@ struct scan {
     struct rw_str text, string;
     uint64_t tags;
     int32_t from; /* no match begins sooner */
-    int32_t last; /* no match begins later, since it contains a clue */
+    int32_t last; /* no clue begins later */
     int depth;
 };
 
@@ -216,8 +216,6 @@ static int scan_fields(struct scan s)
         at = span_of(&s, name).to;
         if (!is_left_to_string(&s, name) && add_value(s.k, &finder, name))
             return RW_E_LIMIT;
-        if (at > s.last)
-            return RW_OK;
     }
     return rc;
 }

@@ -311,6 +311,8 @@ static void test_a_secret_before_or_behind_another(void **state)
         assert_non_null(strstr(rw_buf_cstr(&out), "[42,42,42]"));
         rw_buf_deinit(&out);
     }
+    /* The regular expression folds a long s, which no clue has. */
+    masks(&u, "{\"api_key\":\"«a»\",\"paſsword\":\"«b»\"}");
     rw_buf_deinit(&line);
     unit_end(&u);
 }
