@@ -42,10 +42,8 @@ void rw_printable_n(struct rw_buf *out, const char *text, size_t n)
             plain += RW_LANES;
         while (plain < valid && !unprintable(p + plain, valid - plain))
             plain++;
-        const size_t escaped = plain   ? 0
-                               : valid ? unprintable(p, valid)
-                                       : 1,
-                     taken = plain + escaped;
+        const size_t next = valid == 0 ? 1 : unprintable(p, valid);
+        const size_t escaped = plain > 0 ? 0 : next, taken = plain + escaped;
         rw_buf_add(out, p, plain);
         for (size_t i = 0; i < escaped; i++)
             escape(out, p[i]);

@@ -245,8 +245,7 @@ static inline union value value_at(const field *f, const void *base, size_t offs
     return v;
 }
 
-/* Writes a string's opening quote. The caller appends what needs no escape, and the closing quote.
- */
+/* The caller appends text that needs no escape, and the closing quote. */
 static void open_string(struct rw_json *j, const char *key)
 {
     rw_json_str(j, key, RW_STR_LIT(""));

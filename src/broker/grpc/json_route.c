@@ -45,8 +45,8 @@ static void put_message(struct rw_rpc_call *call, struct rw_json *j, const char 
     const struct rw_slice bytes = rw_slice(prefix + RW_RPC_PREFIX, rw_load_be32(prefix + 1));
     struct rw_arena arena = {0};
     const ProtobufCMessage *message = rw_pb_unpack(call->method->response, bytes, &arena);
-    if (message &&
-        rw_buf_reserve(j->out, bytes.n + bytes.n / 2)) /* it would grow to that in steps */
+    const size_t likely_bytes = bytes.n + bytes.n / 2; /* saves growing the buffer in steps */
+    if (message && rw_buf_reserve(j->out, likely_bytes))
         rw_grpc_to_json(j, key, message);
     j->out->failed |= !message;
     rw_arena_deinit(&arena);
