@@ -2,11 +2,11 @@
 #include "broker/grpc/json.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/json_text.h"
 #include "base/utf8.h"
 
 typedef ProtobufCFieldDescriptor field;
@@ -132,18 +132,28 @@ static int add_value(const field *f, const struct rw_json_scan *s, const struct 
     return RW_OK;
 }
 
-static int add_repeated(const field *f, const struct rw_json_scan *s, const struct rw_json_value *v,
-                        struct rw_buf *out)
+/* `s` is before the array. The whole text has been checked, so the scan steps right in, instead of
+ * passing over all records of a request once more. */
+static int add_array(const field *f, struct rw_json_scan *s, struct rw_buf *out)
+{
+    struct rw_json_value value;
+    int code = RW_OK;
+    s->begun = false;
+    while (!code && !(code = rw_json_next_element(s, &value)))
+        code = add_value(f, s, &value, out);
+    return code == RW_E_NOT_FOUND ? RW_OK : code;
+}
+
+static int add_map(const field *f, const struct rw_json_scan *s, const struct rw_json_value *v,
+                   struct rw_buf *out)
 {
     const ProtobufCMessageDescriptor *entry = entry_of(f);
-    if (v->kind != (entry ? RW_JSON_OBJECT : RW_JSON_ARRAY))
+    if (!entry || v->kind != RW_JSON_OBJECT)
         return refuse_value(s, f, entry ? "an object" : "an array");
     struct rw_json_scan inside = rw_json_inside(s, v);
     struct rw_json_value key, value;
     int code = RW_OK;
-    while (!entry && !code && !(code = rw_json_next_element(&inside, &value)))
-        code = add_value(f, &inside, &value, out);
-    while (entry && !code && !(code = rw_json_next_member(&inside, &key, &value))) {
+    while (!code && !(code = rw_json_next_member(&inside, &key, &value))) {
         const size_t opened = rw_pb_open(out, f->id);
         if (!(code = add_value(&entry->fields[0], &inside, &key, out)))
             code = add_value(&entry->fields[1], &inside, &value, out);
@@ -180,18 +190,20 @@ int rw_grpc_from_json(const ProtobufCMessageDescriptor *d, const struct rw_json_
     struct rw_json_value name, v;
     uint64_t seen = 0;
     int code = RW_OK;
-    while (!code && !(code = rw_json_next_member(&inside, &name, &v))) {
+    while (!code && !(code = rw_json_next_name(&inside, &name))) {
         const field *f = find_field(d, name.text);
         if (!f)
             return rw_err_set(s->err, RW_E_INVAL, "%s has no field '%.*s'", d->short_name,
                               name.text.n < NAME_SIZE ? name.text.n : NAME_SIZE, name.text.p);
-        if (v.kind == RW_JSON_NULL)
+        const bool is_repeated = f->label == PROTOBUF_C_LABEL_REPEATED;
+        const bool is_array = is_repeated && !entry_of(f) && *inside.at == '[';
+        if (!is_array && ((code = rw_json_next(&inside, &v)) || v.kind == RW_JSON_NULL))
             continue;
         if (seen & bit_of(d, f))
             return refuse_value(s, f, "given once, and without its alternatives");
         seen |= bit_of(d, f);
-        code =
-            (f->label == PROTOBUF_C_LABEL_REPEATED ? add_repeated : add_value)(f, &inside, &v, out);
+        code = is_array ? add_array(f, &inside, out)
+                        : (is_repeated ? add_map : add_value)(f, &inside, &v, out);
     }
     if (code != RW_E_NOT_FOUND)
         return code;
@@ -219,20 +231,43 @@ static size_t size_of_value(const field *f)
     return f->type == PROTOBUF_C_TYPE_BYTES ? sizeof(ProtobufCBinaryData) : sizeof(int64_t);
 }
 
-static union value value_at(const field *f, const void *base, size_t offset)
+/* A copy of a constant size needs no call. */
+static inline union value value_at(const field *f, const void *base, size_t offset)
 {
+    const char *p = (const char *)base + offset;
     union value v = {.bytes = {0}};
-    memcpy(&v, (const char *)base + offset, size_of_value(f));
+    if (size_of_value(f) == sizeof(v.small))
+        memcpy(&v, p, sizeof(v.small));
+    else if (size_of_value(f) == sizeof(v.large))
+        memcpy(&v, p, sizeof(v.large));
+    else
+        memcpy(&v, p, size_of_value(f));
     return v;
+}
+
+/* The caller appends text that needs no escape, and the closing quote. */
+static void open_string(struct rw_json *j, const char *key)
+{
+    rw_json_str(j, key, RW_STR_LIT(""));
+    j->out->n -= !j->out->failed;
 }
 
 static void write_base64(struct rw_json *j, const char *key, ProtobufCBinaryData bytes)
 {
-    rw_json_cstr(j, key, "");
-    if (j->out->failed)
-        return;
-    j->out->n--; /* between its quotes */
+    open_string(j, key);
     rw_base64_encode(RW_BASE64_STANDARD, rw_slice(bytes.data, bytes.len), j->out);
+    rw_buf_add_u8(j->out, '"');
+}
+
+/* JavaScript would round such a number, so it is a string. */
+static void write_large(struct rw_json *j, const char *key, const field *f, int64_t value)
+{
+    RW_ASSERT(f->type == PROTOBUF_C_TYPE_INT64 || f->type == PROTOBUF_C_TYPE_UINT64);
+    open_string(j, key);
+    if (f->type == PROTOBUF_C_TYPE_INT64)
+        rw_json_add_int(j->out, value);
+    else
+        rw_json_add_uint(j->out, (uint64_t)value);
     rw_buf_add_u8(j->out, '"');
 }
 
@@ -242,7 +277,6 @@ static void write_value(struct rw_json *j, const char *key, const field *f, unio
         f->type == PROTOBUF_C_TYPE_ENUM
             ? protobuf_c_enum_descriptor_get_value(f->descriptor, v.small)
             : NULL;
-    char digits[NUMBER_SIZE];
     if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
         rw_grpc_to_json(j, key, v.message);
     } else if (f->type == PROTOBUF_C_TYPE_STRING || named) {
@@ -256,10 +290,7 @@ static void write_value(struct rw_json *j, const char *key, const field *f, unio
     } else if (f->type == PROTOBUF_C_TYPE_INT32 || f->type == PROTOBUF_C_TYPE_ENUM) {
         rw_json_int(j, key, v.small);
     } else {
-        RW_ASSERT(f->type == PROTOBUF_C_TYPE_INT64 || f->type == PROTOBUF_C_TYPE_UINT64);
-        snprintf(digits, sizeof(digits), f->type == PROTOBUF_C_TYPE_INT64 ? "%" PRId64 : "%" PRIu64,
-                 v.large);
-        rw_json_cstr(j, key, digits);
+        write_large(j, key, f, v.large);
     }
 }
 
