@@ -140,7 +140,7 @@ static int create_copy(struct rw_restore *r, const struct rw_present_topic *name
     if (is_dry && !r->args.no_acls) /* the cluster will have these by then */
         copy.saved.access = (struct rw_saved_access){.acls = r->saved.access.acls,
                                                      .n_acls = r->saved.access.n_acls};
-    int rc = rw_restore_survey_topics(&copy);
+    int rc = rw_restore_survey_copy(&copy, name);
     if (!rc && copy.present.topics->exists)
         rc = rw_admin_refuse(r->caller->admin, RW_E_EXISTS, "run the command again",
                              "%s was created meanwhile", name);

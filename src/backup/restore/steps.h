@@ -38,6 +38,8 @@ RW_MUST int rw_restore_describe_topic(struct rw_restore *r, const char *name,
                                       struct rw_present_topic *into);
 RW_MUST int rw_restore_survey_brokers(struct rw_restore *r);
 RW_MUST int rw_restore_survey_topics(struct rw_restore *r);
+/* The same for a restore of one topic under this name, without listing the others again. */
+RW_MUST int rw_restore_survey_copy(struct rw_restore *r, const char *name);
 /* The topic then counts as absent, with the settings that it had before a restore closed it. */
 void rw_restore_mark_replaced(const struct rw_saved_topic *was, struct rw_present_topic *is);
 /* Once more, of the topics that the plan continues. */

@@ -158,14 +158,15 @@ static const char *find_other_topic(const struct rw_restore *r)
     return NULL;
 }
 
-int rw_restore_survey_topics(struct rw_restore *r)
+static int survey_topics(struct rw_restore *r, const char *only)
 {
     struct rw_cluster *cluster = rw_restore_cluster(r);
     const char *suffix = r->args.suffix ? r->args.suffix : "";
     r->plan.n_topics = 0;
     r->present.topics = rw_restore_array(r, r->saved.n_topics, sizeof(*r->present.topics));
     r->topics = rw_restore_array(r, r->saved.n_topics, sizeof(*r->topics));
-    int rc = rw_cluster_refresh(cluster, NULL, -1, false, rw_restore_err(r));
+    int rc = only ? rw_cluster_refresh(cluster, &only, 1, false, rw_restore_err(r))
+                  : rw_cluster_refresh(cluster, NULL, -1, false, rw_restore_err(r));
     r->present.now_ms = rw_wall_ms(cluster->env->clock);
     r->present.n_brokers = cluster->n_nodes;
     r->present.other_topic = find_other_topic(r);
@@ -181,6 +182,16 @@ int rw_restore_survey_topics(struct rw_restore *r)
             rw_restore_mark_replaced(was, is);
     }
     return rc;
+}
+
+int rw_restore_survey_topics(struct rw_restore *r)
+{
+    return survey_topics(r, NULL);
+}
+
+int rw_restore_survey_copy(struct rw_restore *r, const char *name)
+{
+    return survey_topics(r, name);
 }
 
 int rw_restore_survey_settings(struct rw_restore *r)
