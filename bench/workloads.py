@@ -28,6 +28,7 @@ from three_nodes import Results, limit, report, run_rows
 
 Table = list[list[str]]
 Side = Callable[[], float]
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 VICTORIA_INGEST = "/insert/jsonline?_time_field=time&_msg_field=msg&_stream_fields=level"
 
 
@@ -143,9 +144,16 @@ def our_search_ms(broker: Web, s: Search) -> float:
     return ms - cpu_ms(partial(printed, broker, "version"))[0]
 
 
+def our_request_ms(broker: Web, s: Search, rows: int) -> float:
+    """As VictoriaLogs is asked."""
+    form = urlencode({"query": s.query, "topic": s.topic, "no_cache": "1"}).encode()
+    return checked_ms(partial(post, broker, "/api/v1/search", [form], FORM),
+                      lambda text: same(rows, text.count(b'"type":"group"'), s.case), broker)
+
+
 def their_search_ms(peer: Daemon, tenant: int, s: Search, rows: int) -> float:
     form = urlencode({"query": s.their_query or s.query}).encode()
-    headers = {"Content-Type": "application/x-www-form-urlencoded", "AccountID": str(tenant)}
+    headers = {**FORM, "AccountID": str(tenant)}
     return checked_ms(partial(post, peer, "/select/logsql/query", [form], headers),
                       lambda text: same(rows, text.count(b"\n"), "VictoriaLogs: " + s.case), peer)
 
@@ -171,6 +179,10 @@ def searches() -> None:
             results = rounds_of({"Rollway": partial(our_search_ms, broker, s),
                                  "VictoriaLogs": theirs})
             report(s.case, "ms", results, "VictoriaLogs", f"<={s.goal}")
+            if not s.case.startswith("printing"):
+                results = rounds_of({"Rollway": partial(our_request_ms, broker, s, rows),
+                                     "VictoriaLogs": theirs})
+                report(s.case + ", over HTTP", "ms", results, "VictoriaLogs", f"<={s.goal}")
 
 
 # ---- many topics ----
