@@ -204,6 +204,7 @@ def _():
             assert error != "NONE", f"it acknowledges with acks={acks}"
         shown = values(c[1].fetch("by-hand", 0, 0)[1])
         assert "cut off" not in shown, "it shows consumers what only it has"
+        same("NOT_LEADER_OR_FOLLOWER", c[1].fetch("by-hand", 0, 100)[0], "beyond its end")
         c.mend(late=True)
 
     replaced_leader_acknowledges_nothing(c, lambda: c.cut_off(c[1]), come_back)

@@ -5,6 +5,7 @@
  */
 #include "base/mem.h"
 #include "broker/api/fetch.h"
+#include "broker/api/successor.h"
 #include "broker/cold/loads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
@@ -85,6 +86,9 @@ static int16_t range_error(const struct rw_fetch *f, const struct rw_fetch_item 
 {
     const bool is_replica = f->follower >= 0 || f->any_replica;
     if (!is_replica && item->offset < p->part.start && rw_shared_start_is_unsure(p))
+        return RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    /* The consumer may have that offset from the successor, and would reset it. */
+    if (!is_replica && item->offset > p->part.end && rw_may_have_successor(p))
         return RW_KERR_NOT_LEADER_OR_FOLLOWER;
     if ((item->offset < p->part.start && f->follower < 0) || item->offset > p->part.end)
         return RW_KERR_OFFSET_OUT_OF_RANGE;

@@ -23,7 +23,7 @@
 #include "broker/api/produce_gaps.h"
 #include "broker/api/produce_repair.h"
 #include "broker/api/produce_restored.h"
-#include "broker/controller_link/lease.h"
+#include "broker/api/successor.h"
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
@@ -658,11 +658,6 @@ static void produce_refused_by_coordinator(struct rw_txn_held *h, int16_t error)
     produce_item_finished(item->leg);
 }
 
-static bool may_have_successor(const struct rw_partition *p)
-{
-    return p->part.isr.n_followers > 0 && !rw_link_has_lease(p->shard);
-}
-
 static void produce_append_finished(struct rw_partition_append *a)
 {
     struct produce_item *item = RW_CONTAINER(a, struct produce_item, in);
@@ -683,7 +678,7 @@ static void produce_append_finished(struct rw_partition_append *a)
         return;
     }
     if (a->append.code == RW_E_SEQUENCE &&
-        (a->append.args.awaits_repair || may_have_successor(p))) {
+        (a->append.args.awaits_repair || rw_may_have_successor(p))) {
         item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS;
         item->why = a->append.args.awaits_repair
                         ? "its earlier batches may lie in damage that waits for another replica"
@@ -726,7 +721,7 @@ static bool may_be_replaced(const struct produce_item *item)
 {
     const struct rw_partition *p = item->in.written_by;
     return !rw_partition_has_reached(p, RW_MARK_COMMITTED, item->waiter.offset) &&
-           may_have_successor(p);
+           rw_may_have_successor(p);
 }
 
 static void produce_acked(struct rw_waiter *w)
