@@ -1,4 +1,4 @@
-/* For handlers whose response would be wrong if this leader has been replaced without knowing it. */
+/* For handlers whose response would be wrong if this leader has been replaced unawares. */
 #pragma once
 
 #include "broker/controller_link/lease.h"

@@ -2,6 +2,7 @@
 #include "cli/ship/shipment.h"
 
 #include <inttypes.h>
+#include "base/datetime.h"
 #include "base/mem.h"
 #include "base/murmur2.h"
 #include "base/order.h"
@@ -80,14 +81,16 @@ static int check_age(struct rw_shipment *s, const struct rollway_record *r)
     if (s->renews_timestamps ||
         !rw_record_expires_soon(age_limit_ms(s), r->timestamp_ms, s->round.filled_ms))
         return RW_OK;
-    rw_client_fail(&s->err, RW_E_TIMESTAMP,
-                   "the record at offset %" PRId64
-                   " is so old that the retention of %s could delete it before it is read",
-                   r->offset, s->topic);
+    char time[RW_TIME_SIZE];
+    rw_client_fail(
+        &s->err, RW_E_TIMESTAMP,
+        "shipping stops at offset %" PRId64
+        ": its timestamp is %s, so the retention of %s could delete it before it is read",
+        r->offset, rw_time_format(time, r->timestamp_ms), s->topic);
     rw_client_hint(&s->err, "%s, or give --renew-timestamps",
                    s->destination.renewal.is_guessed
                        ? "the default of 7 days was assumed: allow DescribeConfigs on the topic"
-                       : "raise the topic's retention.ms");
+                       : "raise the topic's retention.ms to twice the record's age");
     return RW_E_TIMESTAMP;
 }
 
