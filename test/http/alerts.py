@@ -3,6 +3,7 @@
 
 import json
 import re
+import secrets
 import signal
 import ssl
 import time
@@ -380,7 +381,7 @@ def _():
     put(b, group("n", {"alert": "Few", "expr": "beat _time:1m | count by host | filter count:<2"}))
 
     step("an indexed topic with only older lines")
-    b.send("other", "\n".join(f"level=info n={i} {'pad ' * 20}" for i in range(3000)))
+    b.send("other", "\n".join(f"level=info n={i} {secrets.token_hex(40)}" for i in range(3000)))
     b.restart(signal.SIGTERM, "rollway.log.idle.ms=20")
     put(b, group("q", {"alert": "Quiet", "expr": "topic:other _time:1s"}))
     until(lambda: json.loads(b.call("/api/v1/search", query="topic:other _time:1s")[1]
