@@ -99,4 +99,4 @@ def _():
                 same(wanted, [e["N"] for e in entries(2)])
 
 
-main()
+main(shared=True)  # they have one journal
