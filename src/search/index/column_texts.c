@@ -2,6 +2,7 @@
  * and needs no item beside it, which decides how many columns an indexer can hold. */
 #include "search/index/column_texts.h"
 
+#include "base/assert.h"
 #include "base/mem.h"
 #include "search/index/hash.h"
 #include "search/short_text.h"
@@ -71,6 +72,7 @@ uint32_t rw_column_texts_add(struct rw_column_texts *t, uint64_t seed, struct rw
         t->packed.failed = true;
         return 0;
     }
+    RW_ASSERT(t->slots);
     struct rw_column_text_slot *slot = find_slot(t, seed, text);
     if (slot->at)
         return slot->number;
