@@ -35,9 +35,10 @@ static const struct {
     [RW_SIM_ALL_DISKS] = {"all-disks", 12},
     [RW_SIM_LONE_DISK] = {"lone-disk", 5},
     [RW_SIM_FAR] = {"far", 15},
-    [RW_SIM_REGISTRY] = {"schemas", 0},      /* plan.c chooses it */
-    [RW_SIM_MANY_CORES] = {"many-cores", 0}, /* this too */
-    [RW_SIM_SWITCHING] = {"switching", 0},   /* and this */
+    [RW_SIM_REGISTRY] = {"schemas", 0},        /* plan.c chooses it */
+    [RW_SIM_MANY_CORES] = {"many-cores", 0},   /* this too */
+    [RW_SIM_SWITCHING] = {"switching", 0},     /* and this */
+    [RW_SIM_UNDELETIONS] = {"undeletions", 0}, /* and this */
 };
 
 const char *rw_sim_kind_name(enum rw_sim_kind kind)

@@ -43,6 +43,8 @@ enum rw_sim_kind {
     RW_SIM_MANY_CORES,
     /* Partitions alternate between the journal and their own syncs. (cluster/switching.c) */
     RW_SIM_SWITCHING,
+    /* Deleted topics are kept, and come back. (clients/undelete.c) */
+    RW_SIM_UNDELETIONS,
     RW_SIM_KINDS
 };
 

@@ -20,7 +20,7 @@ simulator_lib = static_library('rw_simulator',
   'cluster/trimming.c',
   'checks/cold.c', 'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/resume.c', 'checks/journal.c', 'checks/settled.c',
   'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c', 'clients/browser.c',
-  'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c', 'clients/schemas.c',
+  'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/undelete.c', 'clients/voters.c', 'clients/schemas.c',
   'run.c',
   dependencies: [sim, broker])
 # The codecs are linked in, so that their memory goes with a node that crashes too.

@@ -117,6 +117,8 @@ void rw_sim_plan_choose(const struct rw_sim_wishes *wishes)
         p->kinds |= 1u << RW_SIM_MANY_CORES;
     if (!wishes->names_kinds && p->storm_us % 7 < 5)
         p->kinds |= 1u << RW_SIM_SWITCHING;
+    if (!wishes->names_kinds && p->storm_us % 11 < 2)
+        p->kinds |= 1u << RW_SIM_UNDELETIONS;
     p->fault_every_us = rw_sim_between(300 * RW_SIM_MS, 1500 * RW_SIM_MS);
     p->think_us = rw_sim_between(150 * RW_SIM_MS, 600 * RW_SIM_MS);
     p->has_default_lag = rw_sim_chance(p->kinds & RW_SIM_SICKNESSES ? 50 : 10);

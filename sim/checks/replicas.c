@@ -167,13 +167,11 @@ static void check_removals(const struct walk *w, int64_t start)
 /* Of a replica whose own is closed. */
 static struct rw_log *open_for_reading(const struct rw_sim_history *h, const struct rw_partition *p)
 {
-    char dir[64];
-    snprintf(dir, sizeof(dir), "/data/%s", h->name);
     struct rw_log *log;
     struct rw_log_open_args args = {.read_only = true,
                                     .recovery_point = p->found.recovery_point,
                                     .start_offset = p->part.local_start};
-    int code = rw_log_open(p->shard->env, dir, &p->config.log, &args, &log);
+    int code = rw_log_open(p->shard->env, p->dir, &p->config.log, &args, &log);
     RW_SIM_CHECK(code == RW_OK, "%s cannot be opened: %s", h->name, rw_code_text(code));
     return log;
 }

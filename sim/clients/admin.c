@@ -74,11 +74,9 @@ void rw_sim_make_scratch(struct rw_sim_client *c)
 }
 
 /* By id: a request that arrives late must not take the last one away. */
-static void remake_topic(struct rw_sim_client *c)
+void rw_sim_delete_scratch(struct rw_sim_client *c, struct rw_uuid id)
 {
-    if (rw_sim_leader(c, RW_SIM_SCRATCH, 0) <= 0)
-        return;
-    struct rw_delete_topics_request_topic topic = {RW_STR_NULL, c->routes[RW_SIM_SCRATCH].id};
+    struct rw_delete_topics_request_topic topic = {RW_STR_NULL, id};
     struct rw_delete_topics_request request = {
         .n_topics = 1, .topics = &topic, .timeout_ms = rw_sim_timeout_ms()};
     c->routes[RW_SIM_SCRATCH].leader[0] = 0;
@@ -92,6 +90,13 @@ static void remake_topic(struct rw_sim_client *c)
             break;
         rw_sim_back_off(c);
     }
+}
+
+static void remake_topic(struct rw_sim_client *c)
+{
+    if (rw_sim_leader(c, RW_SIM_SCRATCH, 0) <= 0)
+        return;
+    rw_sim_delete_scratch(c, c->routes[RW_SIM_SCRATCH].id);
     rw_sim_make_scratch(c);
 }
 
@@ -245,7 +250,9 @@ static bool administer_step(struct rw_sim_client *c, void *state)
         reassign_partition, reassign_partition, reassign_partition};
     if (rw_sim_is_finishing())
         return true;
-    if (rw_sim_has(RW_SIM_TIERED) && rw_sim_chance(10))
+    if (rw_sim_has(RW_SIM_UNDELETIONS) && rw_sim_chance(60))
+        rw_sim_delete_and_undelete(c);
+    else if (rw_sim_has(RW_SIM_TIERED) && rw_sim_chance(10))
         switch_tiering(c);
     else if (rw_sim_has(RW_SIM_DELETIONS) && rw_sim_chance(70))
         delete_records(c);

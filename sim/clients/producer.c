@@ -192,6 +192,12 @@ static bool produce_step(struct rw_sim_client *c, void *state)
     int leader = rw_sim_leader(c, c->role.topic, c->role.partition);
     if (leader <= 0)
         return rw_sim_back_off(c);
+    /* The old topic of this name may live on under another, where no route leads. */
+    if (p->n > 0 && rw_sim_has(RW_SIM_UNDELETIONS) &&
+        !rw_uuid_eq(p->batches[p->first].topic_data.topic_id, c->routes[c->role.topic].id)) {
+        *p = (struct producer){0};
+        return false;
+    }
     if (p->n == 0)
         make_batches(c, p);
     struct rw_peer_request calls[IN_FLIGHT_MAX] = {0};

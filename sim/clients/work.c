@@ -30,7 +30,8 @@ static bool is_wanted(enum rw_sim_topic topic)
 {
     return (topic == RW_SIM_TRIMMED &&
             (rw_sim_has(RW_SIM_DELETIONS) || rw_sim_has(RW_SIM_TIERED))) ||
-           (topic == RW_SIM_SCRATCH && rw_sim_has(RW_SIM_UNCLEAN_ELECTIONS));
+           (topic == RW_SIM_SCRATCH &&
+            (rw_sim_has(RW_SIM_UNCLEAN_ELECTIONS) || rw_sim_has(RW_SIM_UNDELETIONS)));
 }
 
 static void add_stream(enum rw_sim_topic topic, int32_t partition)

@@ -22,6 +22,10 @@ void rw_sim_change_voters(struct rw_sim_client *c);  /* voters.c */
 
 /* admin.c. Does not return before the topic is there. */
 void rw_sim_make_scratch(struct rw_sim_client *c);
+/* Returns when no topic has this id. */
+void rw_sim_delete_scratch(struct rw_sim_client *c, struct rw_uuid id);
+/* Deletes the scratch topic, and mostly undeletes it. (undelete.c) */
+void rw_sim_delete_and_undelete(struct rw_sim_client *c);
 
 /* An answer's error, told in the story. `answer` NULL: REQUEST_TIMED_OUT. */
 #define RW_SIM_ERROR(what, answer, field)                                                          \

@@ -151,6 +151,8 @@ struct rw_config *rw_sim_settings_of(int node)
     struct rw_buf text;
     rw_buf_init(&text);
     rw_buf_add_str(&text, constant);
+    add_number(&text, "rollway.deletion.delay.default.ms",
+               rw_sim_has(RW_SIM_UNDELETIONS) ? 4000 : 0);
     add_roles(&text, node);
     if (rw_sim_plan.n_nodes > 1)
         add_quorum(&text, node);

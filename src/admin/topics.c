@@ -40,21 +40,38 @@ struct rw_admin_request rw_build_add_partitions(struct rw_arena *arena,
 }
 
 struct rw_admin_request rw_build_delete_topics(struct rw_arena *arena, const struct rw_str *names,
-                                               int32_t n)
+                                               int32_t n, enum rw_erasure erasure)
 {
     const struct rw_delete_topics_request m = {.n_topic_names = n,
                                                .topic_names =
                                                    rw_admin_copy(arena, names, n, sizeof(*names)),
-                                               .timeout_ms = RW_ADMIN_ANSWER_MS};
+                                               .timeout_ms = RW_ADMIN_ANSWER_MS,
+                                               .erasure = (int8_t)erasure};
     return rw_admin_request(arena, RW_API_DELETE_TOPICS, 5, m.topic_names ? &m : NULL, n);
 }
 
-struct rw_admin_request rw_build_delete_topic_by_id(struct rw_arena *arena, struct rw_uuid id)
+struct rw_admin_request rw_build_erase_topics(struct rw_arena *arena, const struct rw_uuid *ids,
+                                              int32_t n, enum rw_erasure erasure)
 {
-    const struct rw_delete_topics_request_topic topic = {RW_STR_NULL, id};
-    const struct rw_delete_topics_request m = {1, rw_admin_copy(arena, &topic, 1, sizeof(topic)),
-                                               .timeout_ms = RW_ADMIN_ANSWER_MS};
-    return rw_admin_request(arena, RW_API_DELETE_TOPICS, 6, m.topics ? &m : NULL, 1);
+    const struct rw_delete_topics_request m = {n, rw_admin_rows(arena, n, sizeof(*m.topics)),
+                                               .timeout_ms = RW_ADMIN_ANSWER_MS,
+                                               .erasure = (int8_t)erasure};
+    for (int32_t i = 0; m.topics && i < n; i++)
+        m.topics[i] = (struct rw_delete_topics_request_topic){RW_STR_NULL, ids[i]};
+    return rw_admin_request(arena, RW_API_DELETE_TOPICS, 6, m.topics ? &m : NULL, n);
+}
+
+struct rw_admin_request rw_build_list_deleted_topics(struct rw_arena *arena)
+{
+    return rw_admin_request(arena, RW_API_LIST_DELETED_TOPICS, 0,
+                            &(struct rw_list_deleted_topics_request){0}, 0);
+}
+
+struct rw_admin_request rw_build_undelete_topic(struct rw_arena *arena, struct rw_str name,
+                                                struct rw_uuid id, struct rw_str new_name)
+{
+    const struct rw_undelete_topic_request m = {name, id, new_name, RW_ADMIN_ANSWER_MS};
+    return rw_admin_request(arena, RW_API_UNDELETE_TOPIC, 0, &m, 0);
 }
 
 struct rw_admin_request rw_build_delete_records(struct rw_arena *arena,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/request.h"
+#include "wire/erasure.h"
 
 struct rw_topic_spec {
     struct rw_str name;
@@ -19,8 +20,14 @@ struct rw_admin_request rw_build_add_partitions(struct rw_arena *arena,
                                                 const struct rw_topic_spec *topics, int32_t n,
                                                 bool is_dry);
 struct rw_admin_request rw_build_delete_topics(struct rw_arena *arena, const struct rw_str *names,
-                                               int32_t n);
-struct rw_admin_request rw_build_delete_topic_by_id(struct rw_arena *arena, struct rw_uuid id);
+                                               int32_t n, enum rw_erasure erasure);
+/* DeleteTopics by id. A broker without a trash ignores `erasure`. */
+struct rw_admin_request rw_build_erase_topics(struct rw_arena *arena, const struct rw_uuid *ids,
+                                              int32_t n, enum rw_erasure erasure);
+struct rw_admin_request rw_build_list_deleted_topics(struct rw_arena *arena);
+/* id may be zero, and new_name null. */
+struct rw_admin_request rw_build_undelete_topic(struct rw_arena *arena, struct rw_str name,
+                                                struct rw_uuid id, struct rw_str new_name);
 /* For their leader: each is to start at its offset; -1 is the high watermark. */
 struct rw_admin_request rw_build_delete_records(struct rw_arena *arena,
                                                 const struct rw_admin_partition *list, int32_t n);

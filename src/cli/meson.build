@@ -23,7 +23,7 @@ cli_sources = files(
   'metrics_server.c', 'collect/cmd_collect.c',
   'group/member.c', 'group/cmd_describe.c', 'group/cmd_change.c',
   'group/queues.c', 'admin/cmd_group_config.c',
-  'admin/txn_survey.c', 'admin/cmd_txn.c',
+  'admin/trash.c', 'admin/txn_survey.c', 'admin/cmd_txn.c',
   'access/acls.c', 'access/cmd_acl.c', 'access/cmd_acl_check.c', 'access/cmd_user.c', 'access/cmd_quota.c',
   'secure/settings.c', 'secure/cmd_secure.c', 'cluster/open_listeners.c',
   'cold/bucket.c', 'cold/cmd_check.c',

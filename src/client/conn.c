@@ -43,8 +43,7 @@ void rw_conn_close(struct rw_client_conn *c)
 int16_t rw_conn_version(const struct rw_client_conn *c, int16_t api_key, int16_t cap)
 {
     const struct rw_api *api = rw_api_find(api_key);
-    if (api_key == RW_API_ALERT_RULES ||
-        api_key == RW_API_SCHEMA_REGISTRY) /* served, but not advertised */
+    if (api && api_key >= RW_CONN_KEYS_MAX) /* Rollway's own: served, but not advertised */
         return 0;
     if (!api || api_key < 0 || api_key >= RW_CONN_KEYS_MAX)
         return -1;

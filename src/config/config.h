@@ -322,6 +322,7 @@ struct rw_tier_config {
 struct rw_topic_config {
     struct rw_log_config log;
     struct rw_tier_config tier;
+    int64_t deletion_delay_ms;
     int32_t min_insync_replicas;
     bool unclean_election;
     enum rw_compression compression;

@@ -1,5 +1,5 @@
 /*
- * How offsets end: by retention (KIP-211), with their topic, or by OffsetDelete. Retention counts
+ * How offsets end: by retention (KIP-211), or by OffsetDelete. Retention counts
  * from the commit or from when the group became empty, whichever is later. An offset stays while a
  * member subscribes to its topic, while the group rebalances, and while a commit is pending for it.
  */
@@ -65,7 +65,7 @@ static bool is_overdue(const struct rw_machine *m, const struct rw_group *g,
     int64_t changed_ms = g->consumer  ? g->consumer->changed_ms
                          : g->classic ? g->classic->changed_ms
                                       : -1;
-    if (!rw_list_empty(&o->pending))
+    if (!rw_list_empty(&o->pending) || rw_offset_is_in_trash(o))
         return false;
     if (o->committed->expiry_ms != -1)
         return o->committed->expiry_ms <= rw_machine_passed_ms(m);
@@ -139,25 +139,6 @@ bool rw_expire_oldest_group(struct rw_machine *m)
 }
 
 /* ---- deletion ---- */
-
-/* By id: the name may be in use again before this machine has heard of the deletion. */
-static bool has_lost_topic(const struct rw_machine *m, const struct rw_offset *o)
-{
-    return rw_uuid_is_zero(o->topic_id) ? !rw_meta_topic(m->meta, o->topic)
-                                        : !rw_meta_topic_by_id(m->meta, o->topic_id);
-}
-
-void rw_expire_deleted_topics(struct rw_machine *m)
-{
-    const struct rw_group *g;
-    for (size_t at = 0; (g = rw_map_next(&rw_groups_of(m)->groups, &at));)
-        for (void *const *it = rw_group_items(m, &g->offsets, NULL); *it; it++) {
-            const struct rw_offset *o = *it;
-            if (has_lost_topic(m, o))
-                rw_offset_write(m, g->id, o->topic, o->partition, NULL);
-            rw_machine_may_split(m);
-        }
-}
 
 static int16_t delete_offset(struct rw_machine *m, const struct rw_group *g,
                              const struct interest *interest, struct rw_str topic, int32_t index)

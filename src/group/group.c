@@ -148,26 +148,35 @@ static void resume_groups(struct rw_machine *m)
         else if (g->classic_record.p)
             rw_classic_restore(m, g);
     }
-    rw_expire_deleted_topics(m);
+    rw_offsets_follow_topics(m);
     rw_expiry_start(m);
+}
+
+static bool moves_offsets(const struct rw_machine *m, const struct rw_meta_change *c)
+{
+    if (c->kind != RW_META_TOPIC_CREATED)
+        return c->kind == RW_META_TOPIC_REMOVED || c->kind == RW_META_TRASH_ERASED ||
+               c->kind == RW_META_IMAGE_REPLACED;
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(m->meta, c->topic_id);
+    return rw_groups_of(m)->has_offsets_to_move || (t && t->undeleted.epoch > 0);
 }
 
 static void follow_topics(struct rw_machine *m, const struct rw_meta_delta *delta)
 {
     struct rw_groups *all = rw_groups_of(m);
     const struct rw_meta_change *last = NULL;
-    bool removed = false;
+    bool moves = false;
     for (size_t i = 0; i < delta->n; i++) {
         const struct rw_meta_change *c = &delta->changes[i];
+        moves |= moves_offsets(m, c);
         if (c->kind != RW_META_TOPIC_REMOVED && c->kind != RW_META_PARTITION_CREATED)
             continue;
-        removed |= c->kind == RW_META_TOPIC_REMOVED;
         if (!last || !rw_uuid_eq(last->topic_id, c->topic_id))
             all->changed_topics[++all->metadata_version % RW_CHANGES_KEPT] = c->topic_id;
         last = c;
     }
-    if (removed)
-        rw_expire_deleted_topics(m);
+    if (moves)
+        rw_offsets_follow_topics(m);
 }
 
 static void free_groups(struct rw_machine *m)

@@ -26,6 +26,7 @@ struct rw_groups {
     /* The groups by their last record, the oldest first: without offsets, and with some. */
     struct rw_link bare_by_use, by_use;
     struct rw_deadline expiry;
+    bool has_offsets_to_move;      /* topic_changes.c, at the next change of a topic */
     const struct rw_group *latest; /* looked up or logged last: checked when the decision ends */
     uint64_t metadata_version;     /* grows with each topic that changes; 0 during replay */
     struct rw_uuid changed_topics[RW_CHANGES_KEPT]; /* the latest, each at its version */
@@ -128,10 +129,15 @@ RW_MUST int rw_offset_apply(struct rw_machine *m, struct rw_group *g,
 RW_MUST int rw_offsets_end_txn(struct rw_machine *m, int64_t producer_id, bool commit);
 void rw_offsets_free(struct rw_machine *m, struct rw_group *g);
 
+/* ---- topic_changes.c ---- */
+
+/* Topics were deleted, undeleted or erased. */
+void rw_offsets_follow_topics(struct rw_machine *m);
+bool rw_offset_is_in_trash(const struct rw_offset *o);
+
 /* ---- expiry.c ---- */
 
 void rw_expiry_start(struct rw_machine *m);
-void rw_expire_deleted_topics(struct rw_machine *m);
 /* Erases the group that has been out of use longest; one with offsets only if no other is. False:
  * all are in use. */
 bool rw_expire_oldest_group(struct rw_machine *m);

@@ -7,6 +7,7 @@
 #include "meta/deleted.h"
 #include "meta/image_private.h"
 #include "meta/security.h"
+#include "meta/trash.h"
 #include "wire/messages.h"
 
 void rw_meta_delta_deinit(struct rw_meta_delta *d)
@@ -43,7 +44,12 @@ static int apply_topic(struct rw_meta *meta, const struct rw_topic_record *r,
 {
     if (rw_meta_topic_by_id(meta, r->topic_id))
         return RW_OK;
-    struct rw_meta_topic *t = rw_zalloc(sizeof(*t));
+    struct rw_meta_topic *t = rw_meta_trashed(meta, r->topic_id);
+    if (t) {
+        rw_trash_drop(meta, t);
+        meta->has_undeleted = true;
+    }
+    t = rw_zalloc(sizeof(*t));
     if (!t)
         return RW_E_NOMEM;
     t->id = r->topic_id;
@@ -59,7 +65,7 @@ static int apply_topic(struct rw_meta *meta, const struct rw_topic_record *r,
     return rw_meta_delta_add(delta, RW_META_TOPIC_CREATED, t->id, -1);
 }
 
-static int note_removed(struct rw_meta *meta, struct rw_uuid id)
+int rw_meta_note_removed(struct rw_meta *meta, struct rw_uuid id)
 {
     if (meta->n_removed == meta->cap_removed) {
         size_t cap = meta->cap_removed ? meta->cap_removed * 2 : 8;
@@ -78,16 +84,26 @@ static int apply_remove_topic(struct rw_meta *meta, const struct rw_remove_topic
                               struct rw_meta_delta *delta)
 {
     struct rw_meta_topic *t = rw_meta_topic_by_id(meta, r->topic_id);
+    struct rw_meta_topic *trashed = rw_meta_trashed(meta, r->topic_id);
+    if (trashed)
+        return rw_trash_erase(meta, trashed, delta);
     if (!t)
-        return rw_meta_was_removed(meta, r->topic_id) ? RW_OK : note_removed(meta, r->topic_id);
-    if (note_removed(meta, t->id) || rw_deleted_note(meta, t) ||
-        rw_meta_delta_add(delta, RW_META_TOPIC_REMOVED, t->id, t->n_partitions))
+        return rw_meta_was_removed(meta, r->topic_id) ? RW_OK
+                                                      : rw_meta_note_removed(meta, r->topic_id);
+    const bool is_kept = t->trash.erase_ms > 0;
+    /* A broker that is behind may still have the logs of an undeleted topic in its trash. */
+    if (rw_deleted_note(meta, t) ||
+        rw_meta_delta_add(delta, RW_META_TOPIC_REMOVED, t->id, t->n_partitions) ||
+        (!is_kept && t->undeleted.epoch > 0 &&
+         rw_meta_delta_add(delta, RW_META_TRASH_ERASED, t->id, t->n_partitions)) ||
+        (is_kept ? rw_trash_take(meta, t) : rw_meta_note_removed(meta, t->id)))
         return RW_E_NOMEM;
     rw_map_remove(&meta->by_name, rw_hash_str(rw_str(t->name)), t);
     rw_map_remove(&meta->by_folded, rw_meta_folded_hash(rw_str(t->name)), t);
     rw_map_remove(&meta->by_id, rw_hash(t->id.b, sizeof(t->id.b)), t);
     meta->n_partitions -= (size_t)t->n_partitions;
-    rw_meta_topic_free(t);
+    if (!is_kept)
+        rw_meta_topic_free(t);
     return RW_OK;
 }
 

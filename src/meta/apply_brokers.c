@@ -1,5 +1,6 @@
 /* Applies the records about brokers: registration, its changes, and its end. */
 #include "meta/image_private.h"
+#include "meta/trash.h"
 
 static int broker_changed(struct rw_meta_delta *delta, int32_t id)
 {
@@ -118,6 +119,9 @@ int rw_meta_apply_registration(struct rw_meta *meta, const struct rw_register_br
         memmove(&grown[i + 1], &grown[i], (meta->n_brokers++ - i) * sizeof(*grown));
     }
     meta->brokers[i] = made;
+    /* Such a broker removes its part of the trash, and the offsets that groups have committed. */
+    if (rw_meta_highest_level(&made, RW_TRASH_FEATURE) < 1 && rw_trash_erase_all(meta, delta))
+        return RW_E_NOMEM;
     return broker_changed(delta, made.id);
 }
 

@@ -7,6 +7,7 @@
 #include "meta/replication.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
+#include "meta/trash.h"
 
 static int make_pair(struct rw_str name, struct rw_str value, struct rw_pair *ret_pair)
 {
@@ -121,6 +122,8 @@ static int apply_broker_config(struct rw_meta *meta, int32_t id, const struct rw
     const bool is_own = id == RW_META_ALL_BROKERS && rw_own_key_parse(r->name, &own);
     if (is_own && rw_str_is(own.key, RW_DELETED_KEY))
         return rw_deleted_apply(meta, own.topic_id, r->value);
+    if (is_own && (rw_str_is(own.key, RW_TRASH_KEY) || rw_str_is(own.key, RW_UNDELETED_KEY)))
+        return rw_trash_apply_key(meta, own.topic_id, own.key, r->value, delta);
     if (is_own)
         return own.group.n >= 0 ? apply_group_config(meta, own.group, own.key, r->value)
                                 : apply_topic_config(meta, rw_meta_topic_by_id(meta, own.topic_id),

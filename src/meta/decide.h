@@ -39,8 +39,11 @@ struct rw_meta_policy {
     const char *cluster_id;
     int64_t session_us;         /* broker.session.timeout.ms */
     bool grants_short_sessions; /* that is not set: a broker may ask for less */
+    int64_t wall_ms;            /* of this decision */
     void *arg;
     struct rw_uuid (*new_id)(void *arg);
+    /* For how long the topic stays in the trash (trash.h). RW_E_NOMEM. NULL: no topic does. */
+    int (*deletion_delay_ms)(void *arg, const struct rw_meta_topic *t, int64_t *ret_ms);
     /* Canonical form of a setting, in the arena; RW_E_INVAL with words, RW_E_NOMEM. Of a broker's
      * those that may change while it runs. */
     int (*check_value)(void *arg, enum rw_meta_setting kind, struct rw_str name,

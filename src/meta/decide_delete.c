@@ -6,6 +6,8 @@
 
 #include "base/same.h"
 #include "meta/schemas.h"
+#include "meta/trash.h"
+#include "wire/erasure.h"
 #include "wire/error.h"
 
 typedef struct rw_delete_topics_response_topic topic_out;
@@ -17,7 +19,7 @@ static void refuse(topic_out *out, int16_t error, const char *why)
 }
 
 /* True when it may go; else the error is set. Where there is such a topic, its name and id are. */
-static bool judge(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+static bool judge(const struct rw_meta *meta, const struct rw_meta_policy *policy, bool is_trashed,
                   struct rw_arena *arena, topic_out *out)
 {
     bool by_id = !rw_uuid_is_zero(out->topic_id);
@@ -30,14 +32,22 @@ static bool judge(const struct rw_meta *meta, const struct rw_meta_policy *polic
         refuse(out, RW_KERR_INVALID_REQUEST, "neither name nor id of the topic is given");
         return false;
     }
-    t = by_id ? rw_meta_topic_by_id(meta, out->topic_id) : rw_meta_topic(meta, out->name);
+    t = is_trashed ? rw_meta_trashed(meta, out->topic_id)
+        : by_id    ? rw_meta_topic_by_id(meta, out->topic_id)
+                   : rw_meta_topic(meta, out->name);
     if (!t) {
         refuse(out, by_id ? RW_KERR_UNKNOWN_TOPIC_ID : RW_KERR_UNKNOWN_TOPIC_OR_PARTITION,
-               "This topic does not exist");
+               is_trashed ? RW_NOT_IN_TRASH : "This topic does not exist");
         return false;
     }
     out->name = rw_arena_str(arena, t->name); /* the image's is gone when the answer leaves */
     out->topic_id = t->id;
+    if (is_trashed)
+        return true;
+    if (rw_topic_deletion_problem(t)) {
+        refuse(out, RW_KERR_POLICY_VIOLATION, rw_topic_deletion_problem(t));
+        return false;
+    }
     if (rw_topic_is_registrys(t)) {
         refuse(out, RW_KERR_INVALID_TOPIC_EXCEPTION, RW_SCHEMAS_IS_KEPT);
         return false;
@@ -66,7 +76,7 @@ static int judge_all(const struct rw_meta *meta, const struct rw_meta_policy *po
         t->name = i < n_names ? in->topic_names[i] : in->topics[i - n_names].name;
         if (i >= n_names)
             t->topic_id = in->topics[i - n_names].topic_id;
-        if (judge(meta, policy, arena, t) && t->name.n < 0)
+        if (judge(meta, policy, in->erasure == RW_ERASE_TRASHED, arena, t) && t->name.n < 0)
             return RW_E_NOMEM;
     }
     return RW_OK;
@@ -94,6 +104,20 @@ static int refuse_twice(struct rw_delete_topics_response *out, struct rw_arena *
     return RW_OK;
 }
 
+static int add_deletion(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                        int8_t erasure, struct rw_uuid id, struct rw_meta_records *list)
+{
+    if (erasure == RW_ERASE_TRASHED)
+        return rw_trash_add_erasure(rw_meta_trashed(meta, id), list);
+    if (erasure != RW_ERASE_NOW &&
+        rw_trash_add_keeping(meta, policy, rw_meta_topic_by_id(meta, id), list))
+        return RW_E_NOMEM;
+    struct rw_remove_topic_record *r = rw_meta_add(list, RW_REMOVE_TOPIC_RECORD);
+    if (r)
+        r->topic_id = id;
+    return r ? RW_OK : RW_E_NOMEM;
+}
+
 int rw_decide_delete_topics(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                             const struct rw_delete_topics_request *in,
                             struct rw_delete_topics_response *out, struct rw_meta_records *list)
@@ -101,15 +125,9 @@ int rw_decide_delete_topics(const struct rw_meta *meta, const struct rw_meta_pol
     int rc = judge_all(meta, policy, in, out, list->arena);
     if (rc == RW_OK)
         rc = refuse_twice(out, list->arena);
-    for (int32_t i = 0; i < out->n_responses && rc == RW_OK; i++) {
-        if (out->responses[i].error_code)
-            continue;
-        struct rw_remove_topic_record *r = rw_meta_add(list, RW_REMOVE_TOPIC_RECORD);
-        if (r)
-            r->topic_id = out->responses[i].topic_id;
-        else
-            rc = RW_E_NOMEM;
-    }
+    for (int32_t i = 0; i < out->n_responses && rc == RW_OK; i++)
+        if (!out->responses[i].error_code)
+            rc = add_deletion(meta, policy, in->erasure, out->responses[i].topic_id, list);
     return rc;
 }
 

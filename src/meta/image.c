@@ -58,6 +58,9 @@ void rw_meta_deinit(struct rw_meta *m)
     size_t at = 0;
     while ((t = rw_map_next(&m->by_id, &at)))
         rw_meta_topic_free(t);
+    for (at = 0; (t = rw_map_next(&m->trash, &at));)
+        rw_meta_topic_free(t);
+    rw_map_deinit(&m->trash);
     rw_map_deinit(&m->by_id);
     rw_map_deinit(&m->by_name);
     rw_map_deinit(&m->by_folded);

@@ -34,6 +34,17 @@ struct rw_meta_partition {
     struct rw_uuid *directories; /* the data directory of each replica; zero: not known */
 };
 
+/* trash.h. Zero, unless the topic is in the trash or about to be. */
+struct rw_meta_trash_times {
+    int64_t deleted_ms, erase_ms;
+};
+
+/* The last undeletion of a topic. Zero: there was none. */
+struct rw_meta_undeletion {
+    int32_t epoch; /* records of lower leader epochs are from before the deletion */
+    int64_t ms;
+};
+
 struct rw_meta_topic {
     struct rw_uuid id;
     char *name;
@@ -45,6 +56,8 @@ struct rw_meta_topic {
      * below the snapshot that the image began with. */
     int64_t untiered_at;
     bool has_default_isr_of_2; /* replication.h */
+    struct rw_meta_trash_times trash;
+    struct rw_meta_undeletion undeleted;
 };
 
 struct rw_meta_endpoint {
@@ -122,6 +135,10 @@ struct rw_meta {
     size_t n_removed;    /* ids of deleted topics: their directories may still have to go */
     size_t cap_removed;
     struct rw_uuid *removed; /* in order of their deletion */
+    struct rw_map trash;     /* trash.h; by id */
+    /* A topic was undeleted since the owner last cleared this. Release 0.6.0 replays that, but then
+     * writes snapshots that delete the topic. So a snapshot must replace these records. */
+    bool has_undeleted;
     size_t n_deleted, cap_deleted;
     struct rw_meta_deleted *deleted; /* deleted.h; in order of their deletion */
     size_t n_kept, cap_kept;
@@ -191,7 +208,8 @@ enum rw_meta_change_kind {
     RW_META_TOPIC_CREATED,
     RW_META_PARTITION_CREATED,
     RW_META_TOPIC_CONFIGURED,
-    RW_META_TOPIC_REMOVED,
+    RW_META_TOPIC_REMOVED, /* it may be in the trash now, or have been undeleted since */
+    RW_META_TRASH_ERASED,  /* no log of this topic is to stay in the trash */
     RW_META_BROKERS_CONFIGURED,
     RW_META_PARTITION_CHANGED, /* leader, epochs, replicas or in-sync set */
     RW_META_BROKER_CHANGED,    /* registered, fenced, unfenced, stopping or forgotten */
@@ -202,7 +220,8 @@ enum rw_meta_change_kind {
 struct rw_meta_change {
     enum rw_meta_change_kind kind;
     struct rw_uuid topic_id;
-    /* PARTITION_*: which; TOPIC_REMOVED: how many there were; BROKER_CHANGED: the broker's id. */
+    /* PARTITION_*: which; TOPIC_REMOVED, TRASH_ERASED: how many there were; BROKER_CHANGED: the
+     * broker's id. */
     int32_t partition;
 };
 

@@ -31,7 +31,12 @@ struct rw_meta_records;
 RW_MUST int rw_meta_snapshot_partition(const struct rw_meta_topic *t, int32_t i,
                                        struct rw_meta_records *list);
 
+/* The same for a topic with its partitions and settings. */
+RW_MUST int rw_meta_snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic *t,
+                                   struct rw_meta_records *list);
+
 /* The parts of rw_meta_apply(). */
+RW_MUST int rw_meta_note_removed(struct rw_meta *meta, struct rw_uuid id);
 RW_MUST int rw_meta_apply_partition(struct rw_meta *meta, const struct rw_partition_record *r,
                                     struct rw_meta_delta *delta);
 RW_MUST int rw_meta_apply_partition_change(struct rw_meta *meta,

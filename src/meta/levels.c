@@ -1,6 +1,7 @@
 /* The first feature levels, Rollway's own, and UpdateFeatures. Kafka's levels stay as the cluster
  * began with them. */
 #include "base/assert.h"
+#include "base/order.h"
 #include "meta/decide_private.h"
 #include "wire/error.h"
 
@@ -37,7 +38,8 @@ int16_t rw_meta_broker_level(const struct rw_meta_broker *b)
 }
 
 /* 0 also when it has not registered. */
-static int16_t controller_level(const struct rw_meta *meta, int32_t id, struct rw_arena *arena)
+static int16_t controller_level(const struct rw_meta *meta, int32_t id, const char *feature,
+                                struct rw_arena *arena)
 {
     for (size_t i = 0; i < meta->n_kept; i++) {
         struct rw_meta_record record;
@@ -46,23 +48,22 @@ static int16_t controller_level(const struct rw_meta *meta, int32_t id, struct r
             continue;
         const struct rw_register_controller_record *r = record.m;
         for (int32_t k = 0; r->controller_id == id && k < r->n_features; k++)
-            if (rw_str_is(r->features[k].name, RW_OWN_FEATURE))
+            if (rw_str_is(r->features[k].name, feature))
                 return r->features[k].max_supported_version;
     }
     return 0;
 }
 
-/* A node that lacks the level, running or not; -1: all have it. */
-static int32_t find_node_below(const struct rw_meta *meta, const struct rw_meta_policy *policy,
-                               int16_t level, struct rw_arena *arena)
+int32_t rw_meta_find_node_below(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                                const char *feature, int16_t level, struct rw_arena *arena)
 {
     for (size_t i = 0; i < meta->n_brokers; i++)
-        if (rw_meta_broker_level(&meta->brokers[i]) < level)
+        if (rw_max(rw_meta_highest_level(&meta->brokers[i], feature), 0) < level)
             return meta->brokers[i].id;
     for (int32_t i = 0; i < policy->n_voters; i++) {
         const int32_t id = policy->voters[i];
         if (id != policy->node_id && !rw_meta_broker(meta, id) &&
-            controller_level(meta, id, arena) < level)
+            controller_level(meta, id, feature, arena) < level)
             return id;
     }
     return -1;
@@ -84,7 +85,7 @@ int rw_decide_level(const struct rw_meta *meta, const struct rw_meta_policy *pol
         (policy->n_voters <= 1 && rw_meta_is_alone(meta, policy, policy->node_id)))
         return RW_OK;
     for (int16_t level = RW_LEVEL_LATEST; level > meta->level; level--)
-        if (find_node_below(meta, policy, level, list->arena) < 0)
+        if (rw_meta_find_node_below(meta, policy, RW_OWN_FEATURE, level, list->arena) < 0)
             return rw_meta_add_level(list, level);
     return RW_OK;
 }
@@ -116,7 +117,7 @@ static const char *update_problem(const struct rw_meta *meta, const struct rw_me
         return "cannot be lowered";
     if (wanted > RW_LEVEL_LATEST)
         return "has no such level in this version of Rollway";
-    const int32_t node = find_node_below(meta, policy, wanted, arena);
+    const int32_t node = rw_meta_find_node_below(meta, policy, RW_OWN_FEATURE, wanted, arena);
     if (wanted == meta->level || node < 0)
         return NULL;
     const char *words = rw_arena_printf(

@@ -34,6 +34,10 @@ static inline int16_t rw_meta_level(const struct rw_meta *meta)
 /* What one broker understands. b may be NULL. */
 int16_t rw_meta_broker_level(const struct rw_meta_broker *b);
 
+/* A broker or voter that lacks this level of a feature, running or not; -1: all have it. */
+int32_t rw_meta_find_node_below(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                                const char *feature, int16_t level, struct rw_arena *arena);
+
 /* Raises the level to the highest that every broker and voter has. RW_E_NOMEM. */
 RW_MUST int rw_decide_level(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                             struct rw_meta_records *list);

@@ -7,6 +7,7 @@
 #include "meta/image_private.h"
 #include "meta/alerts.h"
 #include "meta/replay.h"
+#include "meta/trash.h"
 
 /* Partitions that were never written to have no directory. Coordinators find their keys by the
  * number of partitions, so an internal topic gets at least the usual number. */
@@ -70,7 +71,8 @@ bool rw_salvage_lacks(const struct rw_meta *meta, const struct rw_found_log *log
     const struct rw_meta_topic *t = rw_meta_topic_by_id(meta, log->topic_id);
     if (log->partition >= PARTITIONS_MAX || t != rw_meta_topic(meta, log->topic))
         return false;
-    return t ? log->partition >= t->n_partitions : !rw_meta_was_removed(meta, log->topic_id);
+    return t ? log->partition >= t->n_partitions
+             : !rw_meta_was_removed(meta, log->topic_id) && !rw_meta_trashed(meta, log->topic_id);
 }
 
 static int set(struct rw_meta *meta, struct rw_str topic, const char *key, const char *value)

@@ -7,6 +7,7 @@
 #include "meta/replication.h"
 #include "meta/security.h"
 #include "meta/tiering.h"
+#include "meta/trash.h"
 
 static bool knows_directories(const struct rw_meta_partition *p)
 {
@@ -67,8 +68,8 @@ static int snapshot_untiering(const struct rw_meta_resource *of, int64_t at,
                  : RW_E_NOMEM;
 }
 
-static int snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic *t,
-                          struct rw_meta_records *list)
+int rw_meta_snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic *t,
+                           struct rw_meta_records *list)
 {
     struct rw_topic_record *r = rw_meta_add(list, RW_TOPIC_RECORD);
     if (!r)
@@ -86,7 +87,27 @@ static int snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic
         return RW_E_NOMEM;
     if (t->has_default_isr_of_2 && rw_meta_add_default_min_isr(t, true, list))
         return RW_E_NOMEM;
+    if (t->undeleted.epoch > 0 &&
+        rw_trash_add_key(t, RW_UNDELETED_KEY, t->undeleted.epoch, t->undeleted.ms, list))
+        return RW_E_NOMEM;
     return snapshot_configs(of, t->configs, t->n_configs, list);
+}
+
+/* Before the other topics, which may have the same names. */
+static int snapshot_trash(const struct rw_meta *meta, struct rw_meta_records *list)
+{
+    struct rw_meta_topic **all = rw_meta_trash(meta, list->arena);
+    for (size_t i = 0; all && i < meta->trash.n; i++) {
+        const struct rw_meta_topic *t = all[i];
+        if (rw_meta_snapshot_topic(meta, t, list) ||
+            rw_trash_add_key(t, RW_TRASH_KEY, t->trash.deleted_ms, t->trash.erase_ms, list))
+            return RW_E_NOMEM;
+        struct rw_remove_topic_record *r = rw_meta_add(list, RW_REMOVE_TOPIC_RECORD);
+        if (!r)
+            return RW_E_NOMEM;
+        r->topic_id = t->id;
+    }
+    return all ? RW_OK : RW_E_NOMEM;
 }
 
 static int snapshot_broker_configs(const struct rw_meta_broker_configs *b,
@@ -189,8 +210,10 @@ int rw_meta_snapshot(const struct rw_meta *meta, struct rw_meta_records *list)
         if (snapshot_configs((struct rw_meta_resource){.type = RW_RESOURCE_GROUP, .name = g->group},
                              g->configs, g->n_configs, list))
             return RW_E_NOMEM;
+    if (snapshot_trash(meta, list))
+        return RW_E_NOMEM;
     for (size_t i = 0; i < n; i++)
-        if (snapshot_topic(meta, topics[i], list))
+        if (rw_meta_snapshot_topic(meta, topics[i], list))
             return RW_E_NOMEM;
     for (size_t i = 0; i < meta->n_removed; i++)
         if (snapshot_removed(meta->removed[i], list))

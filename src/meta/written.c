@@ -36,6 +36,7 @@ static bool is_trace_of(int16_t api_key, int type)
 {
     switch (api_key) {
     case RW_API_CREATE_TOPICS:
+    case RW_API_UNDELETE_TOPIC:
         return type == RW_TOPIC_RECORD;
     case RW_API_DELETE_TOPICS:
         return type == RW_REMOVE_TOPIC_RECORD;

@@ -12,6 +12,7 @@
 #include "log/format/path.h"
 #include "meta/rollback.h"
 #include "meta/tiering.h"
+#include "meta/trash.h"
 
 #define FILE_NAME "rollway-restored"
 
@@ -65,6 +66,8 @@ int rw_restored_add_records(const struct rw_meta *meta, int64_t now_ms,
         rc = add_time(list, RW_TAKEN_OVER_KEY, ms);
     if (!rc)
         rc = restart_retention(meta, now_ms, list);
+    for (size_t at = 0; !rc && (t = rw_map_next(&meta->trash, &at));)
+        rc = rw_trash_add_erasure(t, list); /* a backup lacks its logs */
     if (!rc)
         *ret_is_copy = is_copy;
     return rc;

@@ -19,7 +19,7 @@ static enum rw_files_action when_closed(struct rw_files *f, struct rw_files_use 
     if (use.busy)
         return RW_FILES_WAIT;
     return enter(f, RW_FILES_ENDING,
-                 f->fate == RW_FATE_DELETE && f->exist ? RW_FILES_BEGIN_END : RW_FILES_FORGET);
+                 f->fate != RW_FATE_CLOSE && f->exist ? RW_FILES_BEGIN_END : RW_FILES_FORGET);
 }
 
 /* A cut waits for every sync, whose late end would vouch for the records that follow the cut, and

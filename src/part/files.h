@@ -23,10 +23,10 @@ enum rw_files_state {
     RW_FILES_PRUNING, /* open, and a job deletes old segments */
     RW_FILES_CUTTING, /* a job has the log to itself, to take its end away */
     RW_FILES_CLOSING,
-    RW_FILES_ENDING /* closed for good or deleted; then the replica is forgotten */
+    RW_FILES_ENDING /* closed for good, trashed or deleted; then the replica is forgotten */
 };
 
-enum rw_files_fate { RW_FATE_STAY, RW_FATE_CLOSE, RW_FATE_DELETE };
+enum rw_files_fate { RW_FATE_STAY, RW_FATE_CLOSE, RW_FATE_DELETE, RW_FATE_TRASH };
 
 struct rw_files {
     enum rw_files_state state;

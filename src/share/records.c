@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "meta/trash.h"
 
 enum { RECORD_GROUP = 1000, RECORD_POSITION, RECORD_PAGE };
 
@@ -356,7 +357,7 @@ static void review_queues(struct rw_machine *m)
             if (t) {
                 rw_share_adopt_topic(m, g, t);
                 rw_share_follow_settings(m, q);
-            } else {
+            } else if (!rw_meta_trashed(m->meta, q->id.topic)) {
                 rw_share_erase_queue(m, q);
             }
             rw_machine_may_split(m);

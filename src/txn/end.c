@@ -4,7 +4,7 @@
  */
 #include "txn/state.h"
 
-enum { END_TXN_FENCED_SINCE = 2, END_TXN_V2_SINCE = 5 };
+enum { END_TXN_FENCED_SINCE = 2, END_TXN_ABORTABLE_SINCE = 4, END_TXN_V2_SINCE = 5 };
 
 static bool store_prepared(struct rw_machine *m, const struct rw_txn *t, struct rw_txn_stored *next,
                            bool commit)
@@ -81,6 +81,17 @@ static int16_t repeat_end(struct rw_machine *m, const struct rw_txn *t, bool com
     return error;
 }
 
+/* The leaders of an undeleted topic abort what was written to it before the deletion. */
+static bool spans_undeletion(const struct rw_machine *m, const struct rw_txn_stored *s)
+{
+    for (size_t i = 0; s->status == RW_TXN_ONGOING && i < s->n_partitions; i++) {
+        const struct rw_meta_topic *topic = rw_meta_topic(m->meta, s->partitions[i].topic);
+        if (topic && topic->undeleted.epoch > 0 && s->started_ms <= topic->undeleted.ms)
+            return true;
+    }
+    return false;
+}
+
 static int16_t decide_end(struct rw_machine *m, struct rw_ask *a, const struct rw_txn *t,
                           int64_t unused_id)
 {
@@ -98,6 +109,9 @@ static int16_t decide_end(struct rw_machine *m, struct rw_ask *a, const struct r
     if (in->producer_epoch != t->stored.epoch || in->producer_epoch > RW_TXN_EPOCH_LAST)
         return a->version < END_TXN_FENCED_SINCE ? RW_KERR_INVALID_PRODUCER_EPOCH
                                                  : RW_KERR_PRODUCER_FENCED;
+    if (in->committed && spans_undeletion(m, &t->stored))
+        return a->version < END_TXN_ABORTABLE_SINCE ? RW_KERR_INVALID_TXN_STATE
+                                                    : RW_KERR_TRANSACTION_ABORTABLE;
     return v2 ? end_with_new_epoch(m, t, in->committed, unused_id)
               : end_in_same_epoch(m, t, in->committed);
 }

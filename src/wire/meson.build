@@ -70,6 +70,8 @@ wire_schema = files(
   '../../schema/offset_fetch.txt',
   '../../schema/offset_for_leader_epoch.txt',
   '../../schema/produce.txt',
+  '../../schema/list_deleted_topics.txt',
+  '../../schema/undelete_topic.txt',
   '../../schema/recent_traffic.txt',
   '../../schema/push_telemetry.txt',
   '../../schema/remove_raft_voter.txt',

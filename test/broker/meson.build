@@ -1,5 +1,5 @@
 # One real broker, request by request. The first line of each file says what it is about.
-foreach name : ['metadata', 'produce', 'fetch', 'fetch_sessions', 'topics', 'settings', 'configuration', 'admin', 'kafka_rules',
+foreach name : ['metadata', 'produce', 'fetch', 'fetch_sessions', 'topics', 'undelete', 'settings', 'configuration', 'admin', 'kafka_rules',
                 'groups', 'queues', 'transactions', 'journal', 'sync_policy', 'shards', 'set_aside', 'failing_disk', 'backups', 'generations', 'backup_meanwhile', 'backup_threads', 'restoring', 'restore_in_use', 'gap_markers', 'mirror', 'copy_permissions', 'inventory', 'damage', 'metadata_damage', 'storage', 'recovery', 'retention', 'compaction',
                 'many_partitions', 'many_topics', 'descriptors', 'disk_space', 'restarts_under_load', 'takeover', 'address', 'service',
                 'bucket', 'bucket_services', 'cold_reading', 'tiering', 'backlogs', 'probes', 'request_metrics']

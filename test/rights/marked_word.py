@@ -124,6 +124,8 @@ cluster quorum remove 99
 alert delete staff --yes
 schema delete staff.logs-value --yes
 topic delete TOPIC --yes
+topic list --deleted
+topic undelete TOPIC
 group delete g --yes
 """
 # These read nothing from a broker. The modes of files guard what they read: see copies.py.

@@ -136,5 +136,8 @@ METHODS = {
     "GetAccess": ("", {}),
     "ListConsoles": ("", {}),
     "DeleteGroup": ("delete G", G),
+    "ListDeletedTopics": ("", {}),
+    "UndeleteTopic": ("delete T, create T", T),
+    "EraseDeletedTopic": ("delete T", T),
     "DeleteTopic": ("delete T", T),
 }

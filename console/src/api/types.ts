@@ -158,6 +158,14 @@ export interface Setting {
   doc: string;
 }
 
+export interface DeletedTopic {
+  name: string;
+  id: string;
+  partitions: number;
+  deletedMs: Int64;
+  keptUntilMs: Int64;
+}
+
 export interface TopicDetail {
   topic: Topic;
   partitions: Partition[];
@@ -275,6 +283,9 @@ export interface Answers {
   AlterTopic: unknown;
   TrimTopic: unknown;
   DeleteTopic: unknown;
+  ListDeletedTopics: { topics: DeletedTopic[] };
+  UndeleteTopic: unknown;
+  EraseDeletedTopic: unknown;
   ListGroups: { groups: Group[]; problems: string[] };
   GetGroup: GroupDetail;
   GetGroupHistory: { steps: Steps; groups: GroupHistory[] };

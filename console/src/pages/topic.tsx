@@ -125,7 +125,10 @@ function Changes({ detail }: { detail: TopicDetail }) {
         confirm={topic}
         run={remove}
       >
-        <p>All its records are permanently deleted.</p>
+        <p>
+          All its records and committed offsets are deleted. For a day by default, it is listed
+          under deleted topics, where it can be undeleted or erased.
+        </p>
       </Action>
     </>
   );

@@ -10,6 +10,7 @@ import { count, counted, short, size } from "../ui/format";
 import { Badge, Loaded, Spark, Title, TopicLink } from "../ui/page";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
 import { coldColumns } from "./cold";
+import { DeletedTopics } from "./deleted";
 import {
   cleanupText,
   RetentionFields,
@@ -171,6 +172,7 @@ export function Topics() {
         <CreateTopic />
       </Title>
       <Loaded from={usePoll("ListTopics")}>{({ topics }) => <List topics={topics} />}</Loaded>
+      <DeletedTopics />
     </>
   );
 }

@@ -276,8 +276,8 @@ static void await_deletion(struct rw_admin *a, const struct rw_present_topic *t,
 static int delete_topic(struct rw_restore *r, const struct rw_present_topic *t)
 {
     struct rw_admin *a = r->caller->admin;
-    const int rc = rw_admin_demand(a, RW_CONTROLLER, rw_build_delete_topic_by_id(&r->arena, t->id),
-                                   t->name, NULL);
+    const int rc = rw_admin_demand(
+        a, RW_CONTROLLER, rw_build_erase_topics(&r->arena, &t->id, 1, RW_ERASE_NOW), t->name, NULL);
     return rc && a->err->kafka != RW_KERR_UNKNOWN_TOPIC_ID ? rc : RW_OK;
 }
 

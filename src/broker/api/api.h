@@ -30,6 +30,7 @@ rw_handler rw_handle_share_group_heartbeat, rw_handle_share_group_describe, rw_h
     rw_handle_share_acknowledge, rw_handle_describe_share_group_offsets,
     rw_handle_alter_share_group_offsets, rw_handle_delete_share_group_offsets;
 rw_handler rw_handle_recent_traffic;
+rw_handler rw_handle_list_deleted_topics, rw_handle_undelete_topic; /* trash.c */
 rw_handler rw_handle_cold_objects, rw_handle_alert_rules, rw_handle_schema_registry;
 /* share_peers.c */
 rw_handler rw_handle_share_exchange, rw_handle_share_task;

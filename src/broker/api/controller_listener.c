@@ -230,5 +230,6 @@ const struct rw_handler_row rw_controller_handlers[] = {
     {RW_API_ADD_RAFT_VOTER, handle_directly, false, rw_needs_right_on_cluster},
     {RW_API_REMOVE_RAFT_VOTER, handle_directly, false, rw_needs_right_on_cluster},
     {RW_API_UPDATE_RAFT_VOTER, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_UNDELETE_TOPIC, handle_directly, false, rw_needs_for_undelete_topic},
     {0},
 };

@@ -93,9 +93,10 @@ static void *make_rows(struct rw_request *req, int32_t n, size_t size)
     return rows;
 }
 
-void rw_handle_offset_fetch(struct rw_request *req)
+enum { MANY_GROUPS_SINCE = 8, BARRIER_US = 2000000 };
+
+static void fetch_offsets(struct rw_request *req)
 {
-    enum { MANY_GROUPS_SINCE = 8 };
     static const struct rw_api_ask how = {RW_COORDINATOR_GROUP, rw_group_offset_fetch,
                                           .refuse = rw_group_offset_fetch_refuse,
                                           .write_barrier = rw_group_write_barrier};
@@ -114,6 +115,51 @@ void rw_handle_offset_fetch(struct rw_request *req)
     for (; out->n_groups < in->n_groups; out->n_groups++)
         ids[out->n_groups] = in->groups[out->n_groups].group_id;
     rw_api_ask_each(req, rw_api_is_passed_on(req) ? &for_bucket : &how, ids, in->n_groups);
+}
+
+static bool names_unknown_topic(const struct rw_request *req)
+{
+    const struct rw_offset_fetch_request *in = req->in;
+    const struct rw_meta *meta = rw_api_meta(req);
+    for (int32_t i = 0; i < in->n_topics; i++)
+        if (!rw_meta_topic(meta, in->topics[i].name))
+            return true;
+    for (int32_t g = 0; g < in->n_groups; g++)
+        for (int32_t i = 0; i < in->groups[g].n_topics; i++)
+            if (rw_uuid_is_zero(in->groups[g].topics[i].topic_id) &&
+                !rw_meta_topic(meta, in->groups[g].topics[i].name))
+                return true;
+    return false;
+}
+
+struct barrier {
+    struct rw_link_request ask;
+    struct rw_request *req;
+};
+
+/* Also if no controller has answered: an unknown topic must not hold up the others for long. */
+static void image_is_current(struct rw_node_request *a)
+{
+    fetch_offsets(RW_CONTAINER(a, struct barrier, ask.base)->req);
+}
+
+/* Another broker may have told the consumer of an undeleted topic already. With no offset for that
+ * topic, the consumer would skip or repeat its records. */
+void rw_handle_offset_fetch(struct rw_request *req)
+{
+    if (rw_api_meta(req)->trash.n == 0 || !rw_api_config(req)->is_clustered ||
+        !names_unknown_topic(req)) {
+        fetch_offsets(req);
+        return;
+    }
+    struct barrier *b = rw_arena_alloc(&req->arena, sizeof(*b));
+    if (!b || !rw_link_barrier_init(&b->ask, &req->arena, BARRIER_US, image_is_current)) {
+        rw_api_no_memory(req);
+        return;
+    }
+    b->req = req;
+    rw_request_parks(req);
+    rw_link_ask(req->shard, &b->ask);
 }
 
 void rw_handle_offset_delete(struct rw_request *req)

@@ -96,6 +96,10 @@ const struct rw_handler_row rw_handlers[] = {
     {RW_API_ALERT_RULES, rw_handle_alert_rules, false, rw_needs_cluster_action}, /* hidden */
     {RW_API_SCHEMA_REGISTRY, rw_handle_schema_registry, false,
      rw_needs_for_schema_registry}, /* hidden */
+    {RW_API_LIST_DELETED_TOPICS, rw_handle_list_deleted_topics, false,
+     rw_needs_describe_in_handler}, /* hidden */
+    {RW_API_UNDELETE_TOPIC, rw_handle_undelete_topic, false,
+     rw_needs_for_undelete_topic}, /* hidden */
     {0},
 };
 

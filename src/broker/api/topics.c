@@ -3,7 +3,7 @@
  * the answers.
  */
 #include "broker/api/api.h"
-#include "broker/authorization/registry_topic.h"
+#include "broker/authorization/spared_topics.h"
 #include "broker/controller_link/creation.h"
 #include "broker/controller_link/own_keys.h"
 #include "meta/replication.h"
@@ -225,7 +225,7 @@ void rw_handle_delete_topics(struct rw_request *req)
 {
     const struct rw_delete_topics_request *in = req->in;
     const struct rw_meta *meta = rw_api_meta(req);
-    if (!rw_spare_registry_topic(req)) {
+    if (!rw_spare_topics(req)) {
         rw_request_done(req);
         return;
     }
@@ -255,7 +255,7 @@ static void create_partitions_answer(struct rw_request *req, int code)
 void rw_handle_create_partitions(struct rw_request *req)
 {
     const struct rw_create_partitions_request *in = req->in;
-    if (!rw_spare_registry_topic(req))
+    if (!rw_spare_topics(req))
         rw_request_done(req);
     else if (!in->validate_only && !rw_api_config(req)->is_clustered &&
              rw_partitions_disk_full(req->shard))

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "broker/authorization/admission.h"
 #include "meta/security.h"
+#include "wire/erasure.h"
 
 enum { TOPIC_SETTINGS = 2, BROKER_SETTINGS = 4, LOGGERS = 8, GROUP_SETTINGS = 32 };
 enum { DETAIL_BYTES = 4096 }; /* a little more than a line keeps */
@@ -164,6 +165,25 @@ static void describe_named(struct rw_shard *s, struct audited_item *it)
     print_fields(it->asked, version, value_of_type(it->asked, version, RW_T_STRING), &it->detail);
 }
 
+static void describe_deletion(struct rw_shard *s, struct audited_item *it)
+{
+    const struct rw_delete_topics_request *in = it->change->in;
+    describe_named(s, it);
+    if (in->erasure != RW_ERASE_LATER)
+        rw_buf_printf(&it->detail, "%serased=true", it->detail.n ? " " : "");
+}
+
+static void describe_undeletion(struct rw_shard *s, struct audited_item *it)
+{
+    const struct rw_undelete_topic_request *in = it->change->in;
+    (void)s;
+    add_str(&it->name, in->name);
+    if (in->new_name.n >= 0) {
+        rw_buf_add_str(&it->detail, "new_name=");
+        add_str(&it->detail, in->new_name);
+    }
+}
+
 static void describe_whole(struct rw_shard *s, struct audited_item *it)
 {
     (void)s;
@@ -285,7 +305,7 @@ static const struct kind {
     bool is_in_order; /* the rows of its answer have no names */
 } kinds[RW_API_KEYS_MAX] = {
     [RW_API_CREATE_TOPICS] = {"topic", describe_new_topic},
-    [RW_API_DELETE_TOPICS] = {"topic", describe_named},
+    [RW_API_DELETE_TOPICS] = {"topic", describe_deletion},
     [RW_API_CREATE_PARTITIONS] = {"topic", describe_named},
     [RW_API_DELETE_RECORDS] = {"topic", describe_named},
     [RW_API_ALTER_PARTITION_REASSIGNMENTS] = {"topic", describe_named},
@@ -308,9 +328,18 @@ static const struct kind {
     [RW_API_REMOVE_RAFT_VOTER] = {"cluster", describe_whole, .is_whole = true},
 };
 
+/* The keys of Rollway's own requests are too large for the table. */
+static const struct kind *kind_of(const struct rw_change *c)
+{
+    static const struct kind none, undeletion = {"topic", describe_undeletion, .is_whole = true};
+    if (c->api->key == RW_API_UNDELETE_TOPIC)
+        return &undeletion;
+    return c->api->key < RW_API_KEYS_MAX ? &kinds[c->api->key] : &none;
+}
+
 bool rw_is_change(const struct rw_change *c)
 {
-    if (c->api->key >= RW_API_KEYS_MAX || !kinds[c->api->key].describe)
+    if (!kind_of(c)->describe)
         return false;
     if (c->api->key == RW_API_OFFSET_COMMIT)
         return ((const struct rw_offset_commit_request *)c->in)->generation_id_or_member_epoch < 0;
@@ -373,7 +402,7 @@ static struct audited_part find_answer(const struct audited_item *it, int32_t *n
     for (int32_t i = 0; i < n; i++) {
         const int32_t at = (*next + i) % n;
         const struct audited_part row = element_of(list, c->out, at);
-        if (kinds[c->api->key].is_in_order || answers(it, row)) {
+        if (kind_of(c)->is_in_order || answers(it, row)) {
             *next = at + 1;
             return row;
         }
@@ -457,7 +486,7 @@ static void audit_item(struct rw_shard *s, struct audited_item *it)
         write_deleted_acls(s, it);
         return;
     }
-    kinds[it->change->api->key].describe(s, it);
+    kind_of(it->change)->describe(s, it);
     write_line(s, it);
 }
 
@@ -468,8 +497,8 @@ void rw_change_audit(struct rw_shard *s, const struct rw_change *c, struct rw_au
                               .event = by};
     int32_t next = 0;
     it.event.operation = c->api->name;
-    it.event.resource = kinds[c->api->key].resource;
-    if (kinds[c->api->key].is_whole) {
+    it.event.resource = kind_of(c)->resource;
+    if (kind_of(c)->is_whole) {
         audit_item(s, &it);
         return;
     }

@@ -121,3 +121,13 @@ bool rw_may_ask_quietly(const struct rw_shard *s, const struct rw_principal *who
     return is_waived_for(s, who, needs, resource, name) ||
            rw_may_quietly(s, who, rw_needed(needs, resource), resource, name);
 }
+
+/* Under another name, other ACLs would apply to its records. */
+bool rw_may_undelete_topic(struct rw_shard *s, const struct rw_principal *who, struct rw_str name,
+                           struct rw_str new_name)
+{
+    const bool renames = new_name.n >= 0 && !rw_str_eq(name, new_name);
+    return rw_may_ask(s, who, &rw_needs[RW_API_DELETE_TOPICS], RW_ON_TOPIC, name) &&
+           rw_may_create_topic(s, who, renames ? new_name : name) &&
+           (!renames || rw_may(s, who, RW_OP_READ, RW_ON_TOPIC, name));
+}

@@ -20,6 +20,9 @@ extern const struct rw_needs rw_needs[];
 enum rw_acl_operation rw_needed(const struct rw_needs *needs, enum rw_acl_resource resource);
 bool rw_needs_are_waived(const struct rw_shard *s, const struct rw_principal *who,
                          const struct rw_needs *needs);
+/* new_name may be null. */
+bool rw_may_undelete_topic(struct rw_shard *s, const struct rw_principal *who, struct rw_str name,
+                           struct rw_str new_name);
 /* As rw_may() and rw_may_quietly(). */
 bool rw_may_ask(struct rw_shard *s, const struct rw_principal *who, const struct rw_needs *needs,
                 enum rw_acl_resource resource, struct rw_str name);

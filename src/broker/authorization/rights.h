@@ -14,8 +14,8 @@ rw_rights rw_needs_for_produce, rw_needs_for_fetch, rw_needs_for_list_offsets,
     rw_needs_for_share_fetch, rw_needs_for_share_acknowledge;
 /* topics.c */
 rw_rights rw_needs_describe_in_handler, rw_needs_for_create_topics, rw_needs_for_delete_topics,
-    rw_needs_for_create_partitions, rw_needs_for_describe_configs, rw_needs_for_alter_configs,
-    rw_needs_for_incremental_alter_configs;
+    rw_needs_for_undelete_topic, rw_needs_for_create_partitions, rw_needs_for_describe_configs,
+    rw_needs_for_alter_configs, rw_needs_for_incremental_alter_configs;
 /* groups.c */
 rw_rights rw_needs_read_group, rw_needs_for_find_coordinator, rw_needs_for_consumer_heartbeat,
     rw_needs_for_share_heartbeat, rw_needs_for_offset_commit, rw_needs_for_offset_fetch,

@@ -1,5 +1,6 @@
 /* The three ways to apply rights to a request: see README.md. */
 #include "broker/authorization/admission.h"
+#include "meta/trash.h"
 
 bool rw_need(struct rw_request *req, enum rw_acl_resource resource, struct rw_str name)
 {
@@ -46,6 +47,8 @@ static struct names names_of(const struct rw_request *req, const struct rw_field
         return names;
     const struct rw_meta *image = rw_access_image(req->shard);
     const struct rw_meta_topic *t = image ? rw_meta_topic_by_id(image, topic_id) : NULL;
+    if (!t && image && req->api->key == RW_API_DELETE_TOPICS)
+        t = rw_meta_trashed(image, topic_id);
     names.of_id = t ? rw_str(t->name) : RW_STR_NULL;
     names.has_unknown_id = !t;
     return names;

@@ -91,6 +91,13 @@ bool rw_needs_for_delete_topics(struct rw_request *req)
     return rw_sift(req, rw_asked(req, list), rw_answered(req, &out->responses), RW_ON_EACH(TOPIC));
 }
 
+bool rw_needs_for_undelete_topic(struct rw_request *req)
+{
+    const struct rw_undelete_topic_request *in = req->in;
+    return rw_may_undelete_topic(req->shard, req->principal, in->name, in->new_name) ||
+           rw_refuse(req, RW_KERR_TOPIC_AUTHORIZATION_FAILED);
+}
+
 bool rw_needs_for_create_partitions(struct rw_request *req)
 {
     struct rw_create_partitions_request *in = req->in;

@@ -18,6 +18,7 @@
 #include "cold/notes.h"
 #include "log/format/checkpoint.h"
 #include "log/format/path.h"
+#include "meta/trash.h"
 
 #define NOTE_PREFIX "rollway-cold-"
 #define NOTE_SUFFIX ".purge"
@@ -191,13 +192,19 @@ static void begin_pass(struct rw_timer *timer)
 {
     struct rw_cold_purges *ps = RW_CONTAINER(timer, struct rw_cold_purges, timer);
     ps->current = find_earliest(ps);
-    if (rw_meta_topic_by_id(&ps->home->shard->view->meta, ps->current->topic_id))
+    const struct rw_shard *zero = ps->home->shard;
+    if (rw_meta_topic_by_id(&zero->view->meta, ps->current->topic_id)) {
         end_purge(ps);
-    else if (rw_ownership_is_copy(rw_config_ownership(ps->home->shard->config)))
+    } else if (rw_meta_trashed(&zero->view->meta, ps->current->topic_id)) {
+        /* The shard that has erased its log may be a moment ahead of this one. */
+        ps->current->at_us = rw_shard_now_us(zero) + rw_cold_interval_us(zero);
+        end_pass(ps);
+    } else if (rw_ownership_is_copy(rw_config_ownership(zero->config))) {
         leave_to_owner(ps);
-    else
+    } else {
         rw_folder_list(&ps->folder, ps->current->topic_id, -1, NAMES_MAX, &ps->listing,
                        folder_listed);
+    }
 }
 
 static void schedule(struct rw_cold_purges *ps)
@@ -306,19 +313,20 @@ static void add_deletion(struct rw_partition *p, struct rw_uuid topic_id)
     rw_shard_submit(p->shard, RW_JOB_BACKGROUND, &d->job);
 }
 
-/* Its settings have gone with the topic, so only its rows tell of its sources. */
 void rw_purges_add(struct rw_partition *p)
 {
+    struct rw_buf sources = {0};
+    struct rw_uuid id;
     add_deletion(p, p->topic_id);
-    for (size_t i = 0; p->config.tier.takes_over && i < rw_cold_rows_count(p->rows); i++) {
-        const struct rw_cold_row *row = &p->rows->at[i];
-        if (row->is_foreign &&
-            (i == 0 || !rw_uuid_eq(row[-1].object.name.topic_id, row->object.name.topic_id)))
-            add_deletion(p, row->object.name.topic_id);
+    rw_partition_list_sources(p, &sources);
+    for (size_t at = 0; at + sizeof(id.b) <= sources.n; at += sizeof(id.b)) {
+        memcpy(id.b, sources.p + at, sizeof(id.b));
+        add_deletion(p, id);
     }
+    rw_buf_deinit(&sources);
 }
 
-/* ---- the start ---- */
+/* ---- notes of an earlier run, or of logs in the trash ---- */
 
 struct search {
     struct rw_job job;
@@ -371,4 +379,20 @@ void rw_cold_resume_purges(struct rw_shard *zero)
     *q = (struct search){.job = {.work = find_notes, .done = notes_found}, .zero = zero};
     rw_shard_hold(zero);
     rw_shard_submit(zero, RW_JOB_BACKGROUND, &q->job);
+}
+
+static void notes_announced(struct rw_shard *zero, struct rw_msg *m)
+{
+    rw_free(m);
+    if (!zero->cold->is_stopped)
+        rw_cold_resume_purges(zero);
+}
+
+void rw_cold_find_purges(struct rw_shard *s)
+{
+    struct rw_msg *m = s->cold->is_stopped ? NULL : rw_zalloc(sizeof(*m));
+    if (!m) /* the notes are left to the next start */
+        return;
+    m->run = notes_announced;
+    rw_shard_send(s->broker->shards[0], m);
 }

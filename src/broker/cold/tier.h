@@ -18,6 +18,8 @@ void rw_cold_free(struct rw_cold *cold); /* after the shards; NULL is fine */
 void rw_cold_start(struct rw_shard *s);
 /* On shard 0, after the survey of the data directory. */
 void rw_cold_resume_purges(struct rw_shard *zero);
+/* The same from any shard, after rw_cold_note_deleted(). */
+void rw_cold_find_purges(struct rw_shard *s);
 /* On shard 0, for a stop: done() follows when the bucket has all that is committed now, or cannot
  * get it. All calls together take at most rollway.cold.stop.timeout.ms, which ends at the time
  * given. */

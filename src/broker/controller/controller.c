@@ -14,6 +14,7 @@
 #include "meta/levels.h"
 #include "meta/maintenance.h"
 #include "meta/replay.h"
+#include "meta/trash.h"
 #include "wire/api.h"
 
 enum { DEFERRED = 1 }; /* in place of an error code: the request is decided again later */
@@ -116,6 +117,8 @@ static int decide(const struct rw_controller *c, struct rw_controller_request *a
         return rw_decide_create_topics(meta, policy, a->base.body, a->base.response, list);
     case RW_API_DELETE_TOPICS:
         return rw_decide_delete_topics(meta, policy, a->base.body, a->base.response, list);
+    case RW_API_UNDELETE_TOPIC:
+        return rw_decide_undelete(meta, policy, a->base.body, a->base.response, list);
     case RW_API_CREATE_PARTITIONS:
         return rw_decide_create_partitions(meta, policy, a->base.body, a->base.response, list);
     case RW_API_ALTER_CONFIGS:
@@ -163,6 +166,7 @@ static int change(struct rw_controller *c, struct rw_controller_request *a)
     const int32_t *resting =
         is_of_settings ? rw_meta_list_maintenance(&c->image, list.arena, &n_resting) : NULL;
     rw_controller_note_voters(c);
+    c->policy.wall_ms = rw_controller_times(c).agreed_ms;
     c->reports.now_us = rw_shard_now_us(c->shard);
     rw_reports_sweep(&c->reports);
     int rc = rw_controller_failed(c) ? rw_controller_failed(c) : decide(c, a, &list);
@@ -173,6 +177,8 @@ static int change(struct rw_controller *c, struct rw_controller_request *a)
     if (rc == RW_OK)
         rc = rw_controller_write(c, &list);
     a->until = rw_controller_log_end(c);
+    if (a->base.api_key == RW_API_DELETE_TOPICS)
+        rw_controller_review_trash(c);
     if (rc || list.n == 0 || !is_of_settings)
         return rc;
     if (rw_controller_configure(c))

@@ -4,6 +4,7 @@
 #include "broker/controller/controller.h"
 #include "meta/removed.h"
 #include "metalog/restored.h"
+#include "broker/partition/clocks.h"
 #include "broker/peer/peer.h"
 #include "broker/quorum/quorum.h"
 #include "meta/brokers.h"
@@ -76,8 +77,9 @@ struct rw_controller {
     bool watches_members; /* between rw_members_start() and rw_members_stop() */
     struct rw_link probes;
     struct rw_link waiting; /* asks whose answers wait for a commit */
-    struct rw_timer session_timer, balance_timer, links_timer;
+    struct rw_timer session_timer, balance_timer, links_timer, trash_timer;
     int64_t session_timer_us; /* when it should fire */
+    int64_t trash_grown_us;   /* no topic has come into the trash since */
     struct rw_planned_moves moves;
     struct rw_upkeep upkeep;
     struct rw_registry registry;
@@ -119,6 +121,11 @@ extern const struct rw_quorum_hooks rw_controller_hooks;
 /* What a log lacks that is new, or whose last leader did not finish. ret_err may be NULL. */
 RW_MUST int rw_controller_decide_first(const struct rw_controller *c, struct rw_meta_records *list,
                                        struct rw_err *ret_err);
+
+/* trash.c */
+struct rw_times rw_controller_times(const struct rw_controller *c);
+/* Topics may have come into the trash. */
+void rw_controller_review_trash(struct rw_controller *c);
 
 /* registry.c */
 void rw_registry_go_on(struct rw_controller *c);

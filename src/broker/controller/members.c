@@ -407,6 +407,7 @@ void rw_members_start(struct rw_controller *c)
     for (size_t i = 0; i < c->image.n_brokers && c->policy.is_broker; i++)
         rw_controller_suspect(c->shard, c->image.brokers[i].id);
     note_company(c);
+    rw_controller_review_trash(c);
     rw_members_elect_missing(c);
 }
 
@@ -419,6 +420,7 @@ void rw_members_stop(struct rw_controller *c)
     rw_timer_stop(c->shard->loop, &c->session_timer);
     rw_timer_stop(c->shard->loop, &c->balance_timer);
     rw_timer_stop(c->shard->loop, &c->links_timer);
+    rw_timer_stop(c->shard->loop, &c->trash_timer);
     /* Or Apache Kafka, if it gets the directory back, first waits for the end of a session. */
     if (c->is_stopping && rw_raft_is_alone(&c->quorum.raft) && c->quorum.state.was_kafkas &&
         c->image.n_brokers == 1 && own && !own->fenced)

@@ -20,6 +20,17 @@ static struct rw_uuid new_id(void *arg)
     return rw_uuid_v4(random);
 }
 
+/* Apache Kafka keeps a deleted topic's files for file.delete.delay.ms, so an operator who has set
+ * that to 0 wants them gone. */
+static int deletion_delay_ms(void *arg, const struct rw_meta_topic *t, int64_t *ret_ms)
+{
+    struct rw_topic_config c;
+    const int rc = rw_topic_config_of(settings_of(arg), t, &c);
+    if (rc == RW_OK)
+        *ret_ms = c.log.file_delete_delay_ms == 0 ? 0 : c.deletion_delay_ms;
+    return rc;
+}
+
 /* Apache Kafka 4 ends at its start when a topic has smaller segments, and may get the directory
  * back. */
 static int check_segments_for_kafka(const struct rw_controller *c, const char *value,
@@ -96,6 +107,7 @@ int rw_controller_configure(struct rw_controller *c)
         .grants_short_sessions = !b->is_session_set,
         .arg = c,
         .new_id = new_id,
+        .deletion_delay_ms = deletion_delay_ms,
         .check_value = check_value,
         .check_all = check_all,
         .is_hidden = rw_config_is_hidden,

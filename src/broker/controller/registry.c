@@ -8,6 +8,7 @@
 #include "metalog/control.h"
 #include "meta/levels.h"
 #include "meta/replication.h"
+#include "meta/trash.h"
 #include "wire/error.h"
 
 enum { AGAIN_US = 200000, ANSWER_US = 5000000, CONTROLLERS = 2 };
@@ -43,7 +44,7 @@ void rw_registry_go_on(struct rw_controller *c)
     const struct rw_raft *raft = &c->quorum.raft;
     const struct rw_raft_voter *self = &raft->settings.self;
     struct rw_registry *r = &c->registry;
-    struct rw_controller_registration_request_feature features[RW_FEATURES + 1];
+    struct rw_controller_registration_request_feature features[RW_FEATURES + 2];
     uint8_t random[16];
     if (r->is_done || r->is_asking || c->is_stopping || !raft->has_fetched ||
         rw_shard_now_us(c->shard) < r->next_us)
@@ -59,6 +60,8 @@ void rw_registry_go_on(struct rw_controller *c)
         features[i] = (struct rw_controller_registration_request_feature){
             rw_str(rw_features[i].name), rw_features[i].min, rw_features[i].max};
     features[RW_FEATURES] =
+        (struct rw_controller_registration_request_feature){RW_STR_LIT(RW_TRASH_FEATURE), 0, 1};
+    features[RW_FEATURES + 1] =
         (struct rw_controller_registration_request_feature){RW_STR_LIT(RW_BROKER_FEATURE), 0, 1};
     struct rw_controller_registration_request_listener listeners[] = {
         describe_listener(c, &self->at), describe_listener(c, &self->also)};
@@ -67,7 +70,7 @@ void rw_registry_go_on(struct rw_controller *c)
         .incarnation_id = r->incarnation,
         .n_listeners = rw_quorum_addresses(self),
         .listeners = listeners,
-        .n_features = RW_FEATURES + c->policy.is_broker,
+        .n_features = RW_FEATURES + 1 + c->policy.is_broker,
         .features = features};
     rw_arena_reset(&r->arena);
     r->is_asking = true;

@@ -38,6 +38,8 @@ static void submit(struct rw_controller *c, void (*work)(struct rw_job *),
 bool rw_upkeep_is_snapshot_due(const struct rw_controller *c)
 {
     const uint64_t since = c->quorum.store.since;
+    if (c->image.has_undeleted)
+        return true;
     if (since >= MANY_CHANGES_BYTES && since >= CHANGE_BYTES * c->image.n_partitions)
         return true;
     const struct rw_broker_config *b = rw_config_broker(c->broker->config);
@@ -69,6 +71,7 @@ static void capture(struct rw_controller *c)
     c->upkeep.is_repair = rc == RW_OK && c->quorum.has_damage;
     if (c->quorum.has_damage)
         c->upkeep.next_repair_us = rw_shard_now_us(c->shard) + REPAIR_EVERY_US;
+    c->image.has_undeleted = false;
     m->since = 0; /* also after a failure: not again with the next change, but with as many more */
     give_way_if_damaged(c, rc);
     if (rc)

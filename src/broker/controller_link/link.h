@@ -35,6 +35,10 @@ struct rw_link_request {
 
 /* From any shard. */
 void rw_link_ask(struct rw_shard *s, struct rw_link_request *a);
+/* Makes a request that only waits until the images have what the controller has. False: no memory.
+ */
+bool rw_link_barrier_init(struct rw_link_request *a, struct rw_arena *arena, int64_t timeout_us,
+                          void (*done)(struct rw_node_request *a));
 
 /* How long to wait for a client that has named this time-out; 0 means "do not wait for it to be
  * done" to clients, not "do not ask". */

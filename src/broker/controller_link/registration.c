@@ -13,6 +13,7 @@
 #include "meta/brokers.h"
 #include "meta/levels.h"
 #include "meta/schemas.h"
+#include "meta/trash.h"
 
 /* The run before this one keeps its id until its session ends. How long that is, only the
  * controller knows; longer than this, and somebody is renewing it. */
@@ -59,7 +60,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 7];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 8];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -91,6 +92,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_MASK_FEATURE), 0, 1};
     r->features[r->n_features++] =
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_SCHEMAS_FEATURE), 0, 1};
+    r->features[r->n_features++] =
+        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_TRASH_FEATURE), 0, 1};
     if (store->ignores_case)
         r->features[r->n_features++] =
             (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_CASELESS_FEATURE), 0, 1};

@@ -242,3 +242,16 @@ void rw_link_ask(struct rw_shard *s, struct rw_link_request *a)
     a->msg.run = ask_arrived;
     rw_shard_send(s->broker->shards[0], &a->msg);
 }
+
+/* The controller responds when the voters have confirmed it. The request may be sent twice. */
+bool rw_link_barrier_init(struct rw_link_request *a, struct rw_arena *arena, int64_t timeout_us,
+                          void (*done)(struct rw_node_request *a))
+{
+    struct rw_list_partition_reassignments_request *in = rw_arena_zalloc(arena, sizeof(*in));
+    if (in)
+        in->timeout_ms = (int32_t)(timeout_us / 1000);
+    *a = (struct rw_link_request){
+        .base = {RW_API_LIST_PARTITION_REASSIGNMENTS, 0, in, arena, timeout_us, .done = done},
+        .catches_up = true};
+    return in;
+}

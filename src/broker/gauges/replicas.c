@@ -50,6 +50,7 @@ static int measure_cluster(struct rw_shard *zero, struct rw_metrics *sum)
     const struct rw_meta_topic *t;
     int rc = RW_OK;
     rw_metric_set(sum, RW_METRIC_CLUSTER_TOPICS, (int64_t)meta->by_name.n);
+    rw_metric_set(sum, RW_METRIC_CLUSTER_DELETED_TOPICS, (int64_t)meta->trash.n);
     rw_metric_set(sum, RW_METRIC_CLUSTER_PARTITIONS, (int64_t)meta->n_partitions);
     rw_metric_set(sum, RW_METRIC_IS_CONTROLLER, rw_controller_is_active(zero));
     if (c->is_clustered && c->is_broker)

@@ -8,6 +8,7 @@
 #include "broker/authentication/gate.h"
 #include "meta/replay.h"
 #include "meta/security.h"
+#include "meta/trash.h"
 
 static void limit_workers(const struct rw_shard *zero)
 {
@@ -147,6 +148,15 @@ bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind
     return false;
 }
 
+static int note_if_erased(const struct rw_meta_topic *t, const struct rw_meta *new,
+                          struct rw_meta_delta *delta)
+{
+    const bool is_kept = rw_meta_topic_by_id(new, t->id) || rw_meta_trashed(new, t->id);
+    return !is_kept && rw_meta_was_removed(new, t->id)
+               ? rw_meta_delta_add(delta, RW_META_TRASH_ERASED, t->id, t->n_partitions)
+               : RW_OK;
+}
+
 static int list_removed(const struct rw_meta *old, const struct rw_meta *new,
                         struct rw_meta_delta *delta)
 {
@@ -155,10 +165,16 @@ static int list_removed(const struct rw_meta *old, const struct rw_meta *new,
     rw_arena_init(&arena, 0);
     struct rw_meta_topic **topics = rw_meta_topics(old, &arena, &n);
     int rc = n > 0 && !topics ? RW_E_NOMEM : RW_OK;
-    for (size_t i = 0; i < n && rc == RW_OK; i++)
-        if (!rw_meta_topic_by_id(new, topics[i]->id))
-            rc = rw_meta_delta_add(delta, RW_META_TOPIC_REMOVED, topics[i]->id,
-                                   topics[i]->n_partitions);
+    for (size_t i = 0; i < n && rc == RW_OK; i++) {
+        const struct rw_meta_topic *was = topics[i], *is = rw_meta_topic_by_id(new, was->id);
+        if (!is || strcmp(is->name, was->name) != 0) /* or undeleted under another name */
+            rc = rw_meta_delta_add(delta, RW_META_TOPIC_REMOVED, was->id, was->n_partitions);
+        if (rc == RW_OK && was->undeleted.epoch > 0)
+            rc = note_if_erased(was, new, delta);
+    }
+    const struct rw_meta_topic *trashed;
+    for (size_t at = 0; rc == RW_OK && (trashed = rw_map_next(&old->trash, &at));)
+        rc = note_if_erased(trashed, new, delta);
     rw_arena_deinit(&arena);
     return rc;
 }

@@ -395,6 +395,9 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
     [RW_METRIC_CLUSTER_TOPICS] = {
         "rollway_cluster_topics", RW_GAUGE, RW_ABOUT_CLUSTER,
         "Topics of the cluster."},
+    [RW_METRIC_CLUSTER_DELETED_TOPICS] = {
+        "rollway_cluster_deleted_topics", RW_GAUGE, RW_ABOUT_CLUSTER,
+        "Deleted topics that can still be undeleted."},
     [RW_METRIC_CLUSTER_PARTITIONS] = {
         "rollway_cluster_partitions", RW_GAUGE, RW_ABOUT_CLUSTER,
         "Partitions of the cluster."},

@@ -101,13 +101,36 @@ static size_t append_some(struct rw_partition *p, struct rw_append *const *appen
     return n;
 }
 
+static int write_marker(struct rw_partition *p, const struct rw_txn_marker *marker)
+{
+    const int rc =
+        rw_log_append_marker(p->log, marker, p->part.leader_epoch, rw_shard_wall_ms(p->shard));
+    note_written(p, rc, false);
+    return rc;
+}
+
+/* Or a producer's next transaction would continue one from before the topic's deletion. False: some
+ * are left, and nothing else may be written. */
+static bool abort_interrupted_txns(struct rw_partition *p)
+{
+    struct rw_txn_marker marker;
+    while (rw_untrash_find_abort(p, &marker)) {
+        if (rw_partition_awaits_objects(p) || write_marker(p, &marker))
+            return false;
+        rw_diag(p->shard->env->diag, RW_WARN, "partition",
+                "aborted a transaction that was open when its topic was deleted",
+                rw_kv_str("dir", p->dir), rw_kv_int("producer_id", marker.producer_id));
+    }
+    return true;
+}
+
 static void write_some(struct rw_partition *p)
 {
     struct rw_append *appends[TOGETHER];
     size_t n = take_some(p, appends);
     if (rw_partition_error(p)) {
         refuse_all(appends, n, RW_E_OFFLINE);
-    } else if (rw_partition_awaits_objects(p)) {
+    } else if (rw_partition_awaits_objects(p) || !abort_interrupted_txns(p)) {
         refuse_all(appends, n, RW_E_AGAIN);
     } else if (p->shard->partitions->disk.refuse || rw_partition_lacks_room(p)) {
         refuse_all(appends, n, RW_E_FULL); /* before the disk is full; producers try again */
@@ -137,6 +160,7 @@ static void write_due_partitions(struct rw_shard *s, struct rw_msg *m)
             rw_partition_files_step(p, RW_FILES_LOOK); /* they stay until its log is open */
             continue;
         }
+        (void)abort_interrupted_txns(p); /* the next step or write tries again */
         while (!rw_list_empty(&p->appends) &&
                (rw_partition_error(p) || !rw_partition_awaits_flush(p)))
             write_some(p);
@@ -182,11 +206,8 @@ void rw_partition_append_now(struct rw_partition *p, int32_t leader_epoch, struc
 int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
                                const struct rw_txn_marker *marker)
 {
-    if (!leads_in(p, leader_epoch))
-        return RW_E_OFFLINE;
-    const int rc = rw_log_append_marker(p->log, marker, leader_epoch, rw_shard_wall_ms(p->shard));
-    note_written(p, rc, false);
-    return rc;
+    return leads_in(p, leader_epoch) && abort_interrupted_txns(p) ? write_marker(p, marker)
+                                                                  : RW_E_OFFLINE;
 }
 
 void rw_partition_copied_directly(struct rw_partition *p, size_t n, int code, bool has_markers)

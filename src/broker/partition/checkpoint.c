@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/partition/cold.h"
-#include "broker/partition/store.h"
+#include "broker/partition/partitions_private.h"
 
 enum { SUMMARIES = 1 << RW_CHECKPOINTS }; /* among what is wanted: without the recovery points */
 
@@ -66,7 +66,7 @@ static void add_offsets(struct rw_checkpoint_set *set, const char *topic, int32_
     set->n++;
 }
 
-static void add_summary(struct rw_checkpoint_set *set, const struct rw_summary_entry *entry)
+void rw_checkpoint_add_summary(struct rw_checkpoint_set *set, const struct rw_summary_entry *entry)
 {
     struct rw_summary_entry *grown =
         rw_array_grow(set->summaries, set->summaries_n, &set->summaries_cap, sizeof(*grown));
@@ -78,7 +78,7 @@ static void add_summary(struct rw_checkpoint_set *set, const struct rw_summary_e
     grown[set->summaries_n++] = *entry;
 }
 
-static void offsets_of(const struct rw_partition *p, int64_t ret_offsets[RW_CHECKPOINTS])
+void rw_checkpoint_offsets(const struct rw_partition *p, int64_t ret_offsets[RW_CHECKPOINTS])
 {
     const bool is_open = p->log != NULL, is_known = p->part.recovered;
     int64_t point = is_open ? rw_log_recovery_point(p->log) : p->found.recovery_point;
@@ -105,11 +105,11 @@ void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition 
                     (int64_t[RW_CHECKPOINTS]){[RW_CHECKPOINT_HIGH_WATERMARK] = had});
         rw_log_summary_init(&entry.summary);
         entry.summary.end = rw_max(had, 1);
-        add_summary(set, &entry);
+        rw_checkpoint_add_summary(set, &entry);
     }
     if (!p->files.exist)
         return;
-    offsets_of(p, offsets);
+    rw_checkpoint_offsets(p, offsets);
     add_offsets(set, p->topic, p->index, offsets);
     /* Only a recovery reads the rows. */
     const bool has_rows =
@@ -123,7 +123,7 @@ void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition 
         if (entry.summary.end < p->summary.end)
             entry.summary.end = p->summary.end;
     }
-    add_summary(set, &entry);
+    rw_checkpoint_add_summary(set, &entry);
 }
 
 void rw_checkpoint_add_all(struct rw_checkpoint_set *set, const struct rw_checkpoint_set *from)
@@ -136,7 +136,7 @@ void rw_checkpoint_add_all(struct rw_checkpoint_set *set, const struct rw_checkp
         add_offsets(set, from->entries[0][i].topic, from->entries[0][i].partition, offsets);
     }
     for (size_t i = 0; i < from->summaries_n; i++)
-        add_summary(set, &from->summaries[i]);
+        rw_checkpoint_add_summary(set, &from->summaries[i]);
 }
 
 void rw_checkpoint_set_deinit(struct rw_checkpoint_set *set)
@@ -284,6 +284,8 @@ static void tour_visit(struct rw_shard *self, struct rw_msg *m)
         c->set.failed = true;
     while (!c->set.failed && (p = rw_partitions_each(self, &at)))
         rw_checkpoint_add(&c->set, p);
+    if (!c->set.failed)
+        rw_trash_add_to_checkpoint(self, &c->set);
     bool last = ++c->at == b->n_shards;
     c->tour.run = last ? tour_end : tour_visit;
     rw_shard_send(b->shards[last ? 0 : c->at], &c->tour);
@@ -299,7 +301,7 @@ static void start_round(struct rw_checkpointer *c)
     c->busy = true;
     c->code = RW_OK;
     while (!rw_list_empty(&c->waiting)) {
-        c->wanted |= 1u << RW_CHECKPOINT_LOG_START;
+        c->wanted |= RW_CONTAINER(c->waiting.next, struct rw_checkpoint_wait, link)->files;
         rw_list_push(&c->served, rw_list_pop(&c->waiting));
     }
     /* Before the first shard is asked: what moves from now on is for the next round. */
@@ -393,9 +395,20 @@ static void checkpoint_add_waiter(struct rw_shard *self, struct rw_msg *m)
     start_round(c);
 }
 
-void rw_checkpoint_starts(struct rw_shard *s, struct rw_checkpoint_wait *w)
+static void await_round(struct rw_shard *s, struct rw_checkpoint_wait *w, unsigned files)
 {
     w->origin = s;
+    w->files = files;
     w->msg.run = checkpoint_add_waiter;
     rw_shard_send(s->broker->shards[0], &w->msg);
+}
+
+void rw_checkpoint_starts(struct rw_shard *s, struct rw_checkpoint_wait *w)
+{
+    await_round(s, w, 1u << RW_CHECKPOINT_LOG_START);
+}
+
+void rw_checkpoint_all(struct rw_shard *s, struct rw_checkpoint_wait *w)
+{
+    await_round(s, w, (1u << RW_CHECKPOINTS) - 1);
 }

@@ -27,6 +27,7 @@ struct rw_checkpoint_wait {
     struct rw_msg msg;
     struct rw_link link;
     struct rw_shard *origin;
+    unsigned files; /* bits by enum rw_checkpoint */
     int code;
     void (*done)(struct rw_checkpoint_wait *w); /* on origin; always later */
 };
@@ -34,6 +35,11 @@ struct rw_checkpoint_wait {
 /* From any shard: writes the log start offsets as they are now, or later. */
 void rw_checkpoint_starts(struct rw_shard *s, struct rw_checkpoint_wait *w);
 
+/* The same for all files. */
+void rw_checkpoint_all(struct rw_shard *s, struct rw_checkpoint_wait *w);
+
+void rw_checkpoint_offsets(const struct rw_partition *p, int64_t ret_offsets[RW_CHECKPOINTS]);
+void rw_checkpoint_add_summary(struct rw_checkpoint_set *set, const struct rw_summary_entry *entry);
 /* The numbers with which the partition's log is to be found again. One without files has none. */
 void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition *p);
 /* All of `from`. */

@@ -84,6 +84,17 @@ void rw_partition_cold_free(struct rw_partition *p)
     rw_cold_seed_free(p->cold.work.seed);
 }
 
+/* Its settings go with the topic, so only its rows tell of its sources. */
+void rw_partition_list_sources(const struct rw_partition *p, struct rw_buf *ids)
+{
+    for (size_t i = 0; p->config.tier.takes_over && i < rw_cold_rows_count(p->rows); i++) {
+        const struct rw_cold_row *row = &p->rows->at[i];
+        const struct rw_uuid id = row->object.name.topic_id;
+        if (row->is_foreign && (i == 0 || !rw_uuid_eq(row[-1].object.name.topic_id, id)))
+            rw_buf_add(ids, id.b, sizeof(id.b));
+    }
+}
+
 /* ---- waiting for the bucket ---- */
 
 /* A log whose segments are empty has no epoch. Only in a copy can that be the backup's doing. */

@@ -125,4 +125,6 @@ int64_t rw_partition_cold_take_up(struct rw_partition *p, enum rw_part_event_kin
 int64_t rw_partition_cold_start(const struct rw_partition *p, int64_t local_start);
 /* Acts on it if tiering was switched off. */
 void rw_partition_cold_review(struct rw_partition *p);
+/* Adds the ids of the topics whose objects it has taken over. */
+void rw_partition_list_sources(const struct rw_partition *p, struct rw_buf *ids);
 void rw_partition_cold_free(struct rw_partition *p);

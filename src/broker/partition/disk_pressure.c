@@ -91,6 +91,14 @@ static bool is_measurement_due(const struct rw_disk_pressure *w)
            w->written_bytes >= w->space.total / 200 / (uint64_t)w->shard->broker->n_owners;
 }
 
+static bool is_making_room(struct rw_shard *zero)
+{
+    for (const struct rw_partition_listener *const *l = zero->broker->store->listeners; *l; l++)
+        if ((*l)->make_room && (*l)->make_room(zero))
+            return true;
+    return false;
+}
+
 static void disk_measured(struct rw_job *job)
 {
     struct rw_disk_pressure *w = RW_CONTAINER(job, struct rw_disk_pressure, job);
@@ -128,7 +136,7 @@ static void disk_measured(struct rw_job *job)
         w->retained_us = now;
         rw_retention_now(ps);
     }
-    if (w->shard->index == 0)
+    if (w->shard->index == 0 && !(w->shortfall > 0 && is_making_room(w->shard)))
         rw_early_deletion_consider(w->shard);
     const int64_t next_ms =
         w->shortfall ? rw_min(step.next_step_ms, SHORT_EVERY_MS) : step.next_step_ms;

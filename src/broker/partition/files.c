@@ -77,15 +77,16 @@ void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us)
 }
 
 /* No space, open files or memory: others may have them to spare. Who waits goes on waiting. */
-static void wait_for_room(struct rw_partition *p, int code)
+void rw_partition_wait_for_room(struct rw_partition *p, int code)
 {
     struct rw_partitions *ps = p->shard->partitions;
     const int64_t now = rw_shard_now_us(p->shard);
     if (!ps->told_us || now - ps->told_us > TELL_US) {
         ps->told_us = now;
         rw_diag(p->shard->env->diag, RW_WARN, "partition",
-                code == RW_E_FULL
-                    ? "no space to open a log: once more when there is some"
+                code == RW_E_FULL ? "no space to open a log: once more when there is some"
+                : !rw_is_shortage(code)
+                    ? "cannot bring a log back from the trash: trying again"
                     : "no open files or memory left to open a log: once more in a while",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", code));
     }
@@ -106,14 +107,18 @@ static void queue_to_open(struct rw_partition *p)
     struct rw_partitions *ps = p->shard->partitions;
     rw_list_remove(&p->link);
     RW_TELL_LISTENERS(p, working);
-    if (rw_partition_is_unrecovered(p) || p->part.offline) {
-        rw_list_push(&ps->to_recover, &p->link);
-        recover_some(ps);
-    } else if (!p->files.exist && !rw_tidy_for(p)) {
+    const bool must_recover = rw_partition_is_unrecovered(p) || p->part.offline;
+    if (p->trash.awaits_offsets ? !rw_untrash_may_begin(p)
+                                : !must_recover && !p->files.exist && !rw_tidy_for(p)) {
         rw_list_push(&ps->no_room, &p->link);
         rw_partitions_retry_in(ps, SOON_US);
+    } else if (p->trash.awaits_offsets) {
+        rw_untrash_begin(p);
+    } else if (must_recover) {
+        rw_list_push(&ps->to_recover, &p->link);
+        recover_some(ps);
     } else if (rw_idle_is_crowded(ps)) {
-        wait_for_room(p, RW_E_LIMIT);
+        rw_partition_wait_for_room(p, RW_E_LIMIT);
     } else {
         rw_partition_files_step(p, RW_FILES_TURN);
     }
@@ -145,7 +150,7 @@ static void open_done(struct rw_job *job)
         return;
     }
     if (event == RW_FILES_NO_ROOM) {
-        wait_for_room(p, code);
+        rw_partition_wait_for_room(p, code);
         rw_partition_files_step(p, event);
         return;
     }
@@ -291,7 +296,7 @@ static void begin_close(struct rw_partition *p)
     rw_partition_submit(p, RW_JOB_BACKGROUND, close_work, close_done);
 }
 
-/* ---- close for good, or delete ---- */
+/* ---- close for good, trash or delete ---- */
 
 /* Deleted while it waited to be opened, or because it could not be. What lies there under its name
  * may be somebody else's, which was the reason then. */
@@ -346,9 +351,10 @@ static void end_work(struct rw_job *job)
         p->work.code = rc ? rc : p->work.code;
         return;
     }
-    p->work.code = destroy(p);
+    p->work.code = p->files.fate == RW_FATE_TRASH ? rw_trash_move_work(p) : destroy(p);
     p->work.log = NULL;
-    if (p->work.code == RW_OK && p->damage.has_former && !p->files.is_kept)
+    if (p->work.code == RW_OK && p->damage.has_former && p->files.fate == RW_FATE_DELETE &&
+        !p->files.is_kept)
         p->work.code =
             rw_log_remove_former(p->shard->env, p->dir, p->topic_id, 0, (struct rw_range){0});
     if (p->work.code == RW_OK)
@@ -376,13 +382,15 @@ static void end_some(struct rw_partitions *ps)
 static void end_done(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
-    const bool deletes = p->files.fate == RW_FATE_DELETE;
+    static const char *const failures[] = {
+        [RW_FATE_CLOSE] = "could not close a log cleanly",
+        [RW_FATE_DELETE] = "could not delete a log",
+        [RW_FATE_TRASH] = "could not move a log to the trash, so it may not be undeleted whole"};
     p->shard->partitions->ending_now--;
     end_some(p->shard->partitions);
     note_closed(p);
     if (p->work.code)
-        rw_diag(p->shard->env->diag, RW_ERROR, "partition",
-                deletes ? "could not delete a log" : "could not close a log cleanly",
+        rw_diag(p->shard->env->diag, RW_ERROR, "partition", failures[p->files.fate],
                 rw_kv_str("dir", p->dir), rw_kv_code("error", p->work.code));
     rw_partition_files_step(p, RW_FILES_DONE);
 }
@@ -391,6 +399,8 @@ static void begin_end(struct rw_partition *p)
 {
     if (p->log)
         rw_partition_hand_over(p);
+    if (p->files.fate == RW_FATE_TRASH)
+        rw_trash_begin_move(p);
     rw_list_push(&p->shard->partitions->to_end, &p->link);
     end_some(p->shard->partitions);
 }

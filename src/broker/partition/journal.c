@@ -124,7 +124,8 @@ static void hurry(struct rw_journal_shard *js, uint64_t generation)
 void rw_journal_note_deleted(struct rw_partition *p)
 {
     struct rw_journal_shard *js = rw_journal_of(p->shard);
-    if (p->files.fate != RW_FATE_DELETE || !rw_config_broker(p->shard->config)->is_clustered ||
+    if (p->files.fate == RW_FATE_STAY || p->files.fate == RW_FATE_CLOSE ||
+        !rw_config_broker(p->shard->config)->is_clustered ||
         p->journal.generation <= js->left_generation)
         return;
     js->left_generation = p->journal.generation;
@@ -137,7 +138,9 @@ void rw_journal_forget(struct rw_partition *p)
     note_syncing_alone(p, false);
     if (!p->journal.is_in_round)
         rw_list_remove(&p->journal.queue);
-    rw_journal_remove_member(p, INT64_MAX);
+    /* A log on its way to the trash needs its entries until its last job has synced it. */
+    if (rw_list_empty(&p->trash.link) || p->part.offline || p->flusher.failed)
+        rw_journal_remove_member(p, INT64_MAX);
     rw_journal_note_deleted(p);
     if (was_member)
         rw_journal_review(rw_journal_of(p->shard));

@@ -119,11 +119,13 @@ static void ask_next(struct rw_journal_shard *js, size_t i)
 {
     struct rw_link *link = rw_list_pop(&js->members[i]);
     struct rw_partition *p = partition_of(link);
-    const bool has_failed = p->part.offline || p->flusher.failed;
+    const bool is_leaving = rw_partition_is_leaving(p); /* its last job syncs it */
+    const bool has_failed = !is_leaving && (p->part.offline || p->flusher.failed);
     rw_list_push(has_failed ? &js->failed[i] : &js->asked[i], link);
     if (has_failed)
         return;
-    rw_flusher_request(&p->flusher);
+    if (!is_leaving)
+        rw_flusher_request(&p->flusher);
     js->asked_us = rw_shard_now_us(js->shard);
 }
 

@@ -225,6 +225,8 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
     if (p->log && is_in_sync_follower(&p->part) && !rw_partition_is_leaving(p) &&
         rw_log_give_up_cuts(p->log))
         rw_flusher_request(&p->flusher);
+    if (p->trash.undeleted_epoch > 0 && rw_untrash_find_abort(p, &(struct rw_txn_marker){0}))
+        rw_partition_write_soon(p);
     if (out.returned)
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, -1);
     if (out.failed) {

@@ -14,6 +14,7 @@
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/shared_start.h"
+#include "broker/partition/trash.h"
 #include "broker/partition/troubles.h"
 #include "log/repair/splice.h"
 #include "meta/decide.h"
@@ -24,9 +25,9 @@ struct key {
     int32_t index;
 };
 
-static uint64_t hash_key(struct rw_uuid id, int32_t index)
+uint64_t rw_partition_hash(struct rw_uuid topic_id, int32_t index)
 {
-    struct key k = {id, index};
+    struct key k = {topic_id, index};
     return rw_hash(&k, sizeof(k));
 }
 
@@ -40,7 +41,7 @@ static uint64_t hash_key(struct rw_uuid id, int32_t index)
 int rw_partition_shard(const struct rw_broker *b, struct rw_uuid topic_id, int32_t index)
 {
     /* The high half: the map of a shard uses the low bits of the same hash. */
-    const uint64_t lap_start = hash_key(topic_id, index / b->n_owners) >> 32;
+    const uint64_t lap_start = rw_partition_hash(topic_id, index / b->n_owners) >> 32;
     return (int)((lap_start + (uint32_t)index) % (uint64_t)b->n_owners);
 }
 
@@ -55,7 +56,7 @@ struct rw_partition *rw_partition_find(const struct rw_shard *s, struct rw_uuid 
                                        int32_t index)
 {
     struct key k = {topic_id, index};
-    return rw_map_get(&s->partitions->map, hash_key(topic_id, index), is_partition, &k);
+    return rw_map_get(&s->partitions->map, rw_partition_hash(topic_id, index), is_partition, &k);
 }
 
 int16_t rw_partition_absent_error(const struct rw_shard *s, struct rw_uuid topic_id, int32_t index)
@@ -124,9 +125,10 @@ int rw_partitions_new(struct rw_shard *s)
     if (!ps)
         return RW_E_NOMEM;
     ps->shard = s;
-    struct rw_link *const lists[] = {&ps->to_recover,  &ps->no_room,    &ps->to_end,
-                                     &ps->appends_due, &ps->open_logs,  &ps->tired,
-                                     &ps->overdue,     &ps->tidy_waits, &ps->direct_spares};
+    struct rw_link *const lists[] = {&ps->to_recover,     &ps->no_room,       &ps->to_end,
+                                     &ps->appends_due,    &ps->open_logs,     &ps->tired,
+                                     &ps->overdue,        &ps->tidy_waits,    &ps->direct_spares,
+                                     &ps->trash.arriving, &ps->trash.erasures};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         rw_list_init(lists[i]);
     rw_journal_start(s);
@@ -163,22 +165,26 @@ static char *make_dir(const struct rw_broker *b, const char *topic, int32_t inde
     return dir;
 }
 
-static void read_checkpoints(struct rw_partition *p)
+void rw_partition_take_checkpoints(struct rw_partition *p, const int64_t *offsets)
 {
-    const struct rw_store *store = p->shard->broker->store;
-    const int64_t recovery =
-        rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic, p->index);
-    const int64_t start =
-        rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_LOG_START, p->topic, p->index);
-    p->found.clean = store->was_clean && !p->journal.needs_restore;
-    p->found.recovery_point = recovery < 0 ? 0 : recovery;
-    p->found.start = start < 0 ? 0 : start;
+    const int64_t start = offsets[RW_CHECKPOINT_LOG_START];
+    p->found.recovery_point = rw_max(offsets[RW_CHECKPOINT_RECOVERY_POINT], 0);
+    p->found.start = rw_max(start, 0);
     if (p->found.has_replicas)
         rw_shared_start_hold(p, start);
     else
         rw_shared_start_raise(p, start);
-    p->found.high_watermark =
-        rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_HIGH_WATERMARK, p->topic, p->index);
+    p->found.high_watermark = offsets[RW_CHECKPOINT_HIGH_WATERMARK];
+}
+
+static void read_checkpoints(struct rw_partition *p)
+{
+    const struct rw_store *store = p->shard->broker->store;
+    int64_t offsets[RW_CHECKPOINTS];
+    for (int i = 0; i < RW_CHECKPOINTS; i++)
+        offsets[i] = rw_log_dir_checkpoint(store->dir, (enum rw_checkpoint)i, p->topic, p->index);
+    p->found.clean = store->was_clean && !p->journal.needs_restore;
+    rw_partition_take_checkpoints(p, offsets);
 }
 
 /* A partition that has never had a record has no directory either. */
@@ -227,21 +233,8 @@ static enum rw_summary_state look_for_files(struct rw_partition *p, enum rw_part
     return known == RW_SUMMARY_UNTOUCHED && has_other_start ? RW_SUMMARY_UNKNOWN : known;
 }
 
-/* In service at once, without being opened, when it has no files or their summary holds. */
-static void find_positions(struct rw_partition *p, enum rw_partition_origin origin)
+static void serve_from_summary(struct rw_partition *p, struct rw_log_summary summary)
 {
-    struct rw_log_summary summary;
-    rw_log_summary_init(&summary);
-    const enum rw_summary_state known = look_for_files(p, origin, &summary);
-    p->files.exist = known != RW_SUMMARY_NO_FILES;
-    p->found.is_summarized = p->files.exist && summary.end > 0;
-    if (known == RW_SUMMARY_UNKNOWN || known == RW_SUMMARY_GONE) {
-        p->summary.end =
-            known == RW_SUMMARY_GONE ? summary.end : 0; /* open.c says what is missing */
-        p->shard->partitions->unrecovered++;
-        rw_partition_files_step(p, RW_FILES_LOOK);
-        return;
-    }
     const bool has_lost = !p->files.exist && p->found.recovery_point >= 0; /* its directory */
     p->summary = summary;
     p->found.is_new = !p->files.exist;
@@ -258,6 +251,50 @@ static void find_positions(struct rw_partition *p, enum rw_partition_origin orig
                                                 .agree_from = rw_partition_agree_from(p),
                                                 .high_watermark = p->found.high_watermark});
     rw_shared_start_review(p);
+}
+
+/* In service at once, without being opened, when it has no files or their summary holds. */
+static void find_positions(struct rw_partition *p, enum rw_partition_origin origin)
+{
+    struct rw_log_summary summary;
+    rw_log_summary_init(&summary);
+    if (origin == RW_PARTITION_UNDELETED) {
+        p->trash.awaits_offsets = true;
+        p->shard->partitions->unrecovered++;
+        rw_partition_files_step(p, RW_FILES_LOOK);
+        return;
+    }
+    const enum rw_summary_state known = look_for_files(p, origin, &summary);
+    p->files.exist = known != RW_SUMMARY_NO_FILES;
+    p->found.is_summarized = p->files.exist && summary.end > 0;
+    if (known == RW_SUMMARY_UNKNOWN || known == RW_SUMMARY_GONE) {
+        p->summary.end =
+            known == RW_SUMMARY_GONE ? summary.end : 0; /* open.c says what is missing */
+        p->shard->partitions->unrecovered++;
+        rw_partition_files_step(p, RW_FILES_LOOK);
+        return;
+    }
+    serve_from_summary(p, summary);
+}
+
+/* As at a start that finds its directory missing. */
+void rw_partition_lacks_files(struct rw_partition *p, int64_t end)
+{
+    struct rw_log_summary summary;
+    if (end > 0 && !p->found.has_replicas) { /* open.c says what is missing */
+        p->files.exist = p->found.is_summarized = true;
+        p->summary.end = end;
+        return;
+    }
+    if (end > 0) {
+        p->found.recovery_point = end;
+        report_missing_directory(p, end);
+    }
+    p->files.exist = false;
+    p->shard->partitions->unrecovered--;
+    rw_log_summary_init(&summary);
+    serve_from_summary(p, summary);
+    rw_partition_wake_for_log(p);
 }
 
 struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_topic *t,
@@ -280,20 +317,17 @@ struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_t
                                          .deletion_round = s->partitions->deletion_rounds +
                                                            (s->partitions->deleting > 0)}};
     rw_part_init(&p->part);
-    struct rw_link *const lists[] = {&p->for_log,
-                                     &p->readers,
-                                     &p->copiers,
-                                     &p->appends,
-                                     &p->due,
-                                     &p->link,
-                                     &p->journal.queue,
-                                     &p->journal.in[0].link,
-                                     &p->journal.in[1].link};
+    struct rw_link *const lists[] = {
+        &p->for_log,           &p->readers,       &p->copiers,
+        &p->appends,           &p->due,           &p->link,
+        &p->trash.link,        &p->journal.queue, &p->journal.in[0].link,
+        &p->journal.in[1].link};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         rw_list_init(lists[i]);
     for (int m = 0; m < RW_MARKS; m++)
         rw_list_init(&p->for_mark[m]);
-    if (!p->topic || !p->dir || rw_map_put(&s->partitions->map, hash_key(p->topic_id, index), p)) {
+    if (!p->topic || !p->dir ||
+        rw_map_put(&s->partitions->map, rw_partition_hash(p->topic_id, index), p)) {
         partition_free(p);
         return NULL;
     }
@@ -359,7 +393,7 @@ static void leave(struct rw_partition *p, enum rw_files_fate fate)
     struct rw_partitions *ps = p->shard->partitions;
     const enum rw_files_state state = p->files.state;
     atomic_store(&p->search.is_retired, true);
-    rw_map_remove(&ps->map, hash_key(p->topic_id, p->index), p);
+    rw_map_remove(&ps->map, rw_partition_hash(p->topic_id, p->index), p);
     ps->unrecovered -= rw_partition_is_unrecovered(p);
     ps->leaving++;
     p->files.fate = fate;
@@ -385,11 +419,20 @@ void rw_partition_remove(struct rw_partition *p)
     leave(p, RW_FATE_DELETE);
 }
 
+void rw_partition_trash(struct rw_partition *p)
+{
+    p->shard->partitions->deleting++;
+    rw_list_push(&p->shard->partitions->trash.arriving, &p->trash.link);
+    leave(p, RW_FATE_TRASH);
+}
+
 void rw_partition_forget(struct rw_partition *p)
 {
     struct rw_partitions *ps = p->shard->partitions;
     struct rw_store *store = p->shard->broker->store;
-    if (p->files.fate == RW_FATE_DELETE) {
+    if (p->files.fate == RW_FATE_TRASH)
+        rw_trash_moved(p);
+    if (p->files.fate != RW_FATE_CLOSE) {
         ps->deleting--;
         rw_tidy_update(ps);
     } else {
@@ -444,6 +487,7 @@ void rw_partitions_stop_end(struct rw_partitions *ps)
     for (size_t i = 0; i < sizeof(timers) / sizeof(timers[0]); i++)
         rw_timer_stop(s->loop, timers[i]);
     rw_direct_free_spares(ps);
+    rw_trash_stop(s);
     rw_map_deinit(&ps->map);
     rw_map_deinit(&ps->memos);
     rw_map_deinit(&ps->txn_questions);

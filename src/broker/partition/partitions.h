@@ -154,6 +154,13 @@ struct rw_partition {
         bool may_lack_producers; /* their batches lie in it, and a replica may have them */
         bool has_former;         /* log/repair/reopen.h */
     } damage;
+    struct {
+        bool awaits_offsets;  /* they are in the note of a log in the trash */
+        bool is_to_move_back; /* by the job that opens it */
+        int32_t undeleted_epoch;
+        struct rw_link link; /* on its way to the trash */
+        int64_t offsets[3];  /* for the note then; by enum rw_checkpoint */
+    } trash;
     /* replica/prefix.c: in this leader epoch, no in-sync follower has shown older records. 0 is the
      * first epoch, in which all replicas began alike. */
     int32_t start_compared_epoch;
@@ -182,8 +189,9 @@ void rw_partitions_start(struct rw_shard *s,
                                         int32_t index));
 
 enum rw_partition_origin {
-    RW_PARTITION_FOUND,    /* at the start: the summaries say whether it has files */
-    RW_PARTITION_REFILLED, /* the same, but others have its records: files may be missing */
+    RW_PARTITION_FOUND,     /* at the start: the summaries say whether it has files */
+    RW_PARTITION_REFILLED,  /* the same, but others have its records: files may be missing */
+    RW_PARTITION_UNDELETED, /* it may have a log in the trash */
     RW_PARTITION_NEW
 };
 
@@ -230,6 +238,8 @@ static inline bool rw_partition_is_leaving(const struct rw_partition *p)
  * failed, or is on its way out. */
 void rw_partition_wait_log(struct rw_partition *p, struct rw_waiter *w);
 
+/* For maps of partitions. */
+uint64_t rw_partition_hash(struct rw_uuid topic_id, int32_t index);
 int rw_partition_shard(const struct rw_broker *b, struct rw_uuid topic_id, int32_t index);
 /* NULL: not on this shard. */
 struct rw_partition *rw_partition_find(const struct rw_shard *s, struct rw_uuid topic_id,

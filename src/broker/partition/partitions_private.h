@@ -58,6 +58,13 @@ struct rw_partitions {
     size_t deleting;                    /* partitions */
     struct rw_link tidy_waits;
     struct rw_timer tidy_poll;
+    /* trash.c */
+    struct {
+        struct rw_map logs;
+        struct rw_link arriving; /* partitions that have left the set */
+        struct rw_link erasures;
+        bool is_erasing;
+    } trash;
     struct rw_timer retention;
     /* idle.c: logs that are open; of these, who may be closed. */
     struct rw_link open_logs, tired;
@@ -135,6 +142,8 @@ bool rw_partitions_may_recover(const struct rw_partitions *ps);
 /* Up to `most` of those that found no room try again. */
 void rw_partitions_retry_open(struct rw_partitions *ps, size_t most);
 void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us);
+/* The same for one that is queued. */
+void rw_partition_wait_for_room(struct rw_partition *p, int code);
 /* Opens p->work.log, or sets p->work.code. */
 void rw_partition_open_work(struct rw_job *job);
 /* On a worker, after the journal was replayed: removes or quarantines what recovery has cut. */
@@ -143,6 +152,29 @@ void rw_partition_begin_cut(struct rw_partition *p);
 void rw_partition_begin_prune(struct rw_partition *p);
 /* Nothing refers to it any more. (partitions.c) */
 void rw_partition_forget(struct rw_partition *p);
+
+/* The offsets of the checkpoints, by enum rw_checkpoint; -1: there is none. (partitions.c) */
+void rw_partition_take_checkpoints(struct rw_partition *p, const int64_t *offsets);
+/* An undeleted partition has no log. It had one with the records below `end`, unless that is 0. */
+void rw_partition_lacks_files(struct rw_partition *p, int64_t end);
+
+/* ---- trash.c, untrash.c ---- */
+
+/* Before, in and after the last job of a partition whose fate is the trash. */
+void rw_trash_begin_move(struct rw_partition *p);
+RW_MUST int rw_trash_move_work(struct rw_partition *p);
+void rw_trash_moved(struct rw_partition *p);
+/* Returns the end that rw_trash_remember() was given, or 0. */
+int64_t rw_trash_forget(struct rw_shard *s, struct rw_uuid topic_id, int32_t index);
+void rw_trash_add_to_checkpoint(const struct rw_shard *s, struct rw_checkpoint_set *set);
+void rw_trash_stop(struct rw_shard *s);
+/* For a partition that is queued and awaits its offsets. It is dequeued afterwards. */
+bool rw_untrash_may_begin(const struct rw_partition *p);
+void rw_untrash_begin(struct rw_partition *p);
+/* In the job that opens the log. */
+RW_MUST int rw_untrash_move_back(struct rw_partition *p);
+/* A leader must first abort the transactions that were open at the deletion. False: none is. */
+bool rw_untrash_find_abort(const struct rw_partition *p, struct rw_txn_marker *ret_marker);
 
 /* ---- reopen.c ---- */
 

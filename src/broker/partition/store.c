@@ -29,6 +29,10 @@ static void store_free(struct rw_store *store)
     rw_free(store->finals);
     rw_free(store->tidy);
     rw_summaries_free(store->summaries);
+    void *misplaced;
+    for (size_t at = 0; (misplaced = rw_map_next(&store->misplaced, &at));)
+        rw_free(misplaced);
+    rw_map_deinit(&store->misplaced);
     rw_sync_rounds_free(store->sync_rounds);
     rw_journal_free(store->journal);
     rw_journal_recovery_free(store->journal_recovery);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <stdatomic.h>
+#include "base/map.h"
 #include "broker/partition/checkpoint.h"
 #include "broker/partition/clocks.h"
 #include "broker/partition/vitals.h"
@@ -33,6 +34,9 @@ struct rw_partition_listener {
     void (*deleted_early)(struct rw_partition *p);
     /* In the job that deletes old segments, after them. */
     void (*pruned)(const struct rw_partition *p);
+    /* On shard 0, while the disk is short of room. True: space is being freed, so that no records
+     * need to be deleted early yet. */
+    bool (*make_room)(struct rw_shard *zero);
     /* It leaves the shard: its fate says whether its files stay. */
     void (*leaving)(struct rw_partition *p);
 };
@@ -50,6 +54,7 @@ struct rw_store {
     _Atomic int64_t fenced_at;
     _Atomic int64_t isolated_us;    /* since when no other node has answered; else 0 */
     struct rw_summaries *summaries; /* as they were found; read by every shard's start */
+    struct rw_map misplaced;        /* replica/trash.c, likewise; one allocation each */
     struct rw_log_pool pool;
     struct rw_sync_rounds *sync_rounds;
     struct rw_journal *journal;

@@ -223,7 +223,7 @@ static void image_renewed(struct rw_node_request *a)
 /* The topic may have been taken over at another broker a moment ago. False: no memory. */
 static bool renew_image(struct rw_schemas_call *c)
 {
-    if (!rw_image_request_init(&c->to_controller, &c->arena, image_renewed))
+    if (!rw_link_barrier_init(&c->to_controller, &c->arena, RW_SCHEMAS_PROMPT_US, image_renewed))
         return false;
     rw_link_ask(c->registry->front, &c->to_controller);
     return true;

@@ -87,19 +87,6 @@ int64_t rw_errand_offset(struct rw_schemas_errand *e)
     return e->offset.row.at_time;
 }
 
-/* The controller responds when the voters have confirmed it. The request may be sent twice. */
-bool rw_image_request_init(struct rw_link_request *a, struct rw_arena *arena,
-                           void (*done)(struct rw_node_request *a))
-{
-    struct rw_list_partition_reassignments_request *in = rw_arena_zalloc(arena, sizeof(*in));
-    if (in)
-        in->timeout_ms = RW_SCHEMAS_PROMPT_US / 1000;
-    *a = (struct rw_link_request){.base = {RW_API_LIST_PARTITION_REASSIGNMENTS, 0, in, arena,
-                                           RW_SCHEMAS_PROMPT_US, .done = done},
-                                  .catches_up = true};
-    return in;
-}
-
 static void controller_answered(struct rw_node_request *a)
 {
     struct rw_schemas_errand *e = RW_CONTAINER(a, struct rw_schemas_errand, to_controller.base);
@@ -110,7 +97,8 @@ static void controller_answered(struct rw_node_request *a)
 
 void rw_errand_ask_controller(struct rw_schemas_errand *e)
 {
-    if (!rw_image_request_init(&e->to_controller, &e->arena, controller_answered)) {
+    if (!rw_link_barrier_init(&e->to_controller, &e->arena, RW_SCHEMAS_PROMPT_US,
+                              controller_answered)) {
         rw_errand_fail(e, rw_code_text(RW_E_NOMEM));
         return;
     }

@@ -100,9 +100,6 @@ void rw_errand_ask_offset(struct rw_schemas_errand *e, int64_t which);
 int64_t rw_errand_offset(struct rw_schemas_errand *e);
 /* Is back when the image has what the controller has. */
 void rw_errand_ask_controller(struct rw_schemas_errand *e);
-/* The same request for other callers. False: no memory. */
-bool rw_image_request_init(struct rw_link_request *a, struct rw_arena *arena,
-                           void (*done)(struct rw_node_request *a));
 /* Notes why, and pauses before the next. */
 void rw_errand_fail(struct rw_schemas_errand *e, const char *why);
 /* True: it has failed so, by its code or by this error of Kafka's. */

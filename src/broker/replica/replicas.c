@@ -7,7 +7,9 @@
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/lack_of_room.h"
+#include "broker/replica/trash.h"
 #include "meta/rollback.h"
+#include "meta/trash.h"
 
 enum { RENEW_US = 1000000 };
 
@@ -184,6 +186,22 @@ static void remove_partition(struct rw_partition *p, bool is_kept)
     rw_partition_remove(p);
 }
 
+static void trash_partition(struct rw_partition *p)
+{
+    drop_replica_state(p);
+    rw_partition_trash(p);
+}
+
+static enum rw_partition_origin origin_of(const struct rw_shard *s, const struct rw_meta_topic *t,
+                                          int32_t index, bool is_start)
+{
+    if (is_start ? rw_is_misplaced(s->broker, t->id, index) : t->undeleted.epoch > 0)
+        return RW_PARTITION_UNDELETED;
+    if (!is_start)
+        return RW_PARTITION_NEW;
+    return t->partitions[index].n_replicas == 1 ? RW_PARTITION_FOUND : RW_PARTITION_REFILLED;
+}
+
 static int match_partition(struct rw_replicas *rs, const struct rw_meta_topic *t, int32_t index,
                            bool is_start, struct settings *of)
 {
@@ -197,13 +215,12 @@ static int match_partition(struct rw_replicas *rs, const struct rw_meta_topic *t
             remove_partition(p, !rw_rollback_is_order_newer(m, p->part.leader_epoch));
         return RW_OK;
     }
-    if (!p) {
-        const enum rw_partition_origin origin = !is_start            ? RW_PARTITION_NEW
-                                                : m->n_replicas == 1 ? RW_PARTITION_FOUND
-                                                                     : RW_PARTITION_REFILLED;
-        p = resolve(s, t, of) ? NULL : rw_partition_add(s, t, index, origin, &of->config);
-    }
-    return p ? take_role(rs, p, m) : RW_E_NOMEM;
+    if (!p && resolve(s, t, of) == RW_OK)
+        p = rw_partition_add(s, t, index, origin_of(s, t, index, is_start), &of->config);
+    if (!p)
+        return RW_E_NOMEM;
+    p->trash.undeleted_epoch = t->undeleted.epoch;
+    return take_role(rs, p, m);
 }
 
 /* ---- topics ---- */
@@ -223,8 +240,11 @@ static void remove_topic(struct rw_shard *s, struct rw_uuid id, int32_t n)
 {
     struct rw_partition *p;
     const char *topic = NULL;
+    /* If it is back already, its new partitions fetch the logs from the trash. */
+    const bool is_trashed =
+        rw_meta_trashed(&s->view->meta, id) || rw_meta_topic_by_id(&s->view->meta, id);
     /* A snapshot may simply lack the topic. */
-    const bool is_kept = !rw_meta_was_removed(&s->view->meta, id);
+    const bool is_kept = !is_trashed && !rw_meta_was_removed(&s->view->meta, id);
     /* First of all nobody counts any more: waking readers below may read their neighbours. */
     for (int32_t i = 0; i < n; i++)
         if ((p = rw_partition_find(s, id, i))) {
@@ -233,9 +253,13 @@ static void remove_topic(struct rw_shard *s, struct rw_uuid id, int32_t n)
         }
     if (topic)
         rw_metrics_topic_forget(s->metrics, topic);
-    for (int32_t i = 0; i < n; i++)
-        if ((p = rw_partition_find(s, id, i)))
+    for (int32_t i = 0; i < n; i++) {
+        p = rw_partition_find(s, id, i);
+        if (p && is_trashed)
+            trash_partition(p);
+        else if (p)
             remove_partition(p, is_kept);
+    }
     rw_partitions_settings_changed(s, &id);
     rw_partitions_topics_removed(s);
 }
@@ -285,6 +309,8 @@ int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta)
         const struct rw_meta_topic *t = rw_meta_topic_by_id(&s->view->meta, c->topic_id);
         if (c->kind == RW_META_TOPIC_REMOVED)
             remove_topic(s, c->topic_id, c->partition);
+        else if (c->kind == RW_META_TRASH_ERASED)
+            rc = rw_trash_follow_erasure(s, c);
         else if (t && !all_roles &&
                  (c->kind == RW_META_PARTITION_CREATED || c->kind == RW_META_PARTITION_CHANGED))
             rc = match_partition(s->replicas, t, c->partition, false, &of);
@@ -399,6 +425,7 @@ const struct rw_partition_listener rw_replicas_listener = {.working = partition_
                                                            .moved = partition_moved,
                                                            .cut = partition_cut,
                                                            .deleted_early = partition_deleted_early,
+                                                           .make_room = rw_trash_make_room,
                                                            .reopened = partition_reopened};
 
 /* ---- start and stop ---- */
@@ -425,9 +452,9 @@ int rw_replicas_start(struct rw_shard *s)
     rs->starts = rw_starts_new(s);
     rs->renewal.fire = renew_failed_logs;
     rw_list_init(&rs->reported);
-    const int rc = rs->proposals && rs->directories && rs->reports && rs->starts
-                       ? match_all(rs, true)
-                       : RW_E_NOMEM;
+    int rc = rs->proposals && rs->directories && rs->reports && rs->starts ? rw_trash_start(s)
+                                                                           : RW_E_NOMEM;
+    rc = rc ? rc : match_all(rs, true);
     if (rc)
         return rc;
     rw_partitions_start(s, is_in_image);

@@ -114,6 +114,7 @@ struct rw_replicas {
     struct rw_isr_log isr_log;
     int64_t sent_away_us; /* when its clients were, last */
     bool was_full;        /* the disk, since the last of them: replicas may have stepped back */
+    bool is_making_room, has_failed_to_make_room; /* trash.c */
     struct rw_link repairs_waiting;
     int repairs_running;
     struct rw_scrubber *scrubber; /* NULL: it is turned off */

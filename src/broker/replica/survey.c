@@ -8,18 +8,23 @@
  * alone leaves it where it is, and reports it. In a cluster it is renamed to <name>.<id>-stray, as
  * Apache Kafka does.
  *
+ * The log of a topic in the trash, or of one that was undeleted meanwhile, is left to trash.c.
+ *
  * The same pass finds which partitions have files and whether their summaries are still valid.
  */
 #include "broker/replica/replicas.h"
 
 #include "broker/cold/tier.h"
 #include "broker/health/troubles.h"
+#include "broker/replica/trash.h"
+#include "log/datadir/trash.h"
 #include "log/format/checkpoint.h"
 #include "log/format/path.h"
 #include "meta/rollback.h"
+#include "meta/trash.h"
 
 struct survey {
-    const struct rw_broker *broker;
+    struct rw_broker *broker;
     const struct rw_env *env;
     const struct rw_broker_config *config;
     const struct rw_meta *meta;
@@ -120,11 +125,10 @@ static void leave_alone(const struct survey *s, const char *path)
         rw_trouble_begin(s->broker, RW_TROUBLE_TOPIC_UNKNOWN, strrchr(path, '/') + 1, "%s", path);
 }
 
+/* rc: of reading the log's id. */
 static void remove_if_foreign(struct survey *s, const char *path, const struct rw_meta_topic *t,
-                              int32_t partition)
+                              int32_t partition, int rc, struct rw_uuid id)
 {
-    struct rw_uuid id;
-    const int rc = rw_partition_meta_load(s->env, path, &id);
     const bool in_cluster = rc == RW_OK && s->config->is_clustered;
     const bool lacks_id =
         rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT || rc == RW_E_UNSUPPORTED || rc == RW_E_IO;
@@ -150,19 +154,84 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
         leave_alone(s, path);
 }
 
+static bool is_in_trash(const struct survey *s, struct rw_uuid id, int32_t partition)
+{
+    const struct rw_meta_topic *t = rw_meta_trashed(s->meta, id);
+    return t && partition < t->n_partitions;
+}
+
+/* It was deleted, and perhaps undeleted under another name, while this broker was away. */
+static bool has_left_name(const struct survey *s, const char *topic, struct rw_uuid id,
+                          int32_t partition)
+{
+    const struct rw_meta_topic *owner = rw_meta_topic_by_id(s->meta, id);
+    return is_in_trash(s, id, partition) ||
+           (is_mine(s, id, partition) && owner->undeleted.epoch > 0 &&
+            strcmp(owner->name, topic) != 0);
+}
+
 static int look_at(void *arg, const char *topic, int32_t partition, const char *path)
 {
     struct survey *s = arg;
+    struct rw_uuid id = {0};
     bool untouched = false;
     if (strcmp(topic, "__cluster_metadata") == 0)
         return RW_OK;
     const struct rw_meta_topic *t = rw_meta_topic(s->meta, rw_str(topic));
-    const int rc = t && is_mine(s, t->id, partition)
-                       ? rw_summaries_see(s->summaries, t->id, partition, path, &untouched)
-                       : RW_OK;
-    if (rc == RW_OK && !untouched) /* else it is as it was left: nobody has to read whose it is */
-        remove_if_foreign(s, path, t, partition);
-    return rc;
+    int rc = t && is_mine(s, t->id, partition)
+                 ? rw_summaries_see(s->summaries, t->id, partition, path, &untouched)
+                 : RW_OK;
+    if (rc || untouched) /* it is as it was left: nobody has to read whose it is */
+        return rc;
+    rc = rw_partition_meta_load(s->env, path, &id);
+    if (rc || !has_left_name(s, topic, id, partition)) {
+        remove_if_foreign(s, path, t, partition, rc, id);
+        return RW_OK;
+    }
+    if (t)
+        rw_summaries_lose(s->summaries, t->id, partition);
+    rc = rw_summaries_see(s->summaries, id, partition, path, &untouched);
+    return rc ? rc : rw_misplaced_add(s->broker, id, partition, topic);
+}
+
+/* ---- the trash ---- */
+
+static int list_trash(void *names, const char *name)
+{
+    if (rw_name_ends(name, RW_SUFFIX_TRASH))
+        rw_buf_add(names, name, strlen(name) + 1);
+    return ((const struct rw_buf *)names)->failed ? RW_E_NOMEM : RW_OK;
+}
+
+static bool has_other_log(const struct survey *s, struct rw_uuid id, int32_t partition)
+{
+    struct rw_log_summary summary;
+    const enum rw_summary_state state = rw_summaries_find(s->summaries, id, partition, &summary);
+    return state == RW_SUMMARY_UNKNOWN || state == RW_SUMMARY_UNTOUCHED;
+}
+
+static int look_at_trash(struct survey *s, const char *name)
+{
+    struct rw_path path;
+    struct rw_uuid id;
+    int32_t partition;
+    if (!rw_trash_parse_name(name, &id, &partition) ||
+        rw_path_join(&path, rw_log_dir_path(s->broker->store->dir), name, NULL))
+        return RW_OK;
+    const struct rw_meta_partition *m = rw_meta_partition(s->meta, id, partition);
+    const bool is_only_log = !has_other_log(s, id, partition);
+    if (is_only_log && is_in_trash(s, id, partition))
+        return RW_OK;
+    if (is_only_log && is_mine(s, id, partition))
+        return rw_misplaced_add(s->broker, id, partition, NULL);
+    const bool was_erased = rw_meta_was_removed(s->meta, id);
+    if (was_erased)
+        (void)rw_trash_note_folders(s->broker, id, path.s, rw_cold_note_deleted);
+    if (was_erased || (m && !is_mine(s, id, partition) && has_moved_away(s, path.s, m)))
+        delete_log(s, path.s, NULL, partition);
+    else
+        set_aside(s, path.s, NULL, partition);
+    return RW_OK;
 }
 
 int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta)
@@ -172,5 +241,13 @@ int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta)
                        .config = rw_config_broker(b->config),
                        .meta = meta,
                        .summaries = b->store->summaries};
-    return rw_log_dir_partitions(b->store->dir, look_at, &s);
+    struct rw_buf trash = {0};
+    int rc = rw_log_dir_partitions(b->store->dir, look_at, &s);
+    if (rc == RW_OK)
+        rc =
+            b->env->vfs->ops->list(b->env->vfs, rw_log_dir_path(b->store->dir), list_trash, &trash);
+    for (size_t at = 0; rc == RW_OK && at < trash.n; at += strlen((char *)trash.p + at) + 1)
+        rc = look_at_trash(&s, (char *)trash.p + at);
+    rw_buf_deinit(&trash);
+    return rc;
 }

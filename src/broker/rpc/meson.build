@@ -49,6 +49,7 @@ rpc_sources = files(
   'cluster.c',
   'cluster_health.c',
   'topics.c',
+  'trash.c',
   'topic_changes.c',
   'group_survey.c',
   'groups.c',

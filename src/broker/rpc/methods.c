@@ -32,6 +32,7 @@ const struct rw_rpc_method rw_rpc_methods[] = {
     {METHOD(Admin, GetCluster, get_cluster, rw_rpc_get_cluster), .needs = AS(DESCRIBE_CLUSTER)},
     /* The lists have what the caller may describe. */
     {METHOD(Admin, ListTopics, list_topics, rw_rpc_list_topics), .flags = 0},
+    {METHOD(Admin, ListDeletedTopics, list_deleted_topics, rw_rpc_list_deleted_topics), .flags = 0},
     {METHOD(Admin, ListGroups, list_groups, rw_rpc_list_groups), .flags = 0},
     {METHOD(Admin, ListTransactions, list_transactions, rw_rpc_list_transactions), .flags = 0},
     {METHOD(Admin, GetTopic, get_topic, rw_rpc_get_topic), .needs = AS(METADATA)},
@@ -43,6 +44,11 @@ const struct rw_rpc_method rw_rpc_methods[] = {
      .needs = AS(DELETE_RECORDS)},
     {METHOD(Admin, DeleteTopic, delete_topic, rw_rpc_delete_topic), RW_RPC_CHANGES,
      .needs = AS(DELETE_TOPICS)},
+    /* It looks at the further rights itself. */
+    {METHOD(Admin, UndeleteTopic, undelete_topic, rw_rpc_undelete_topic), RW_RPC_CHANGES,
+     .needs = AS(DELETE_TOPICS)},
+    {METHOD(Admin, EraseDeletedTopic, erase_deleted_topic, rw_rpc_erase_deleted_topic),
+     RW_RPC_CHANGES, .needs = AS(DELETE_TOPICS)},
     {METHOD(Admin, GetGroup, get_group, rw_rpc_get_group), .needs = AS(DESCRIBE_GROUPS)},
     /* It looks itself whether the caller may make changes: a dry run is none. */
     {METHOD(Admin, ResetOffsets, reset_offsets, rw_rpc_reset_offsets), .needs = AS(OFFSET_COMMIT)},

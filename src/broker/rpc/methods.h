@@ -56,6 +56,7 @@ rw_rpc_step rw_rpc_produce, rw_rpc_read, rw_rpc_consume, rw_rpc_consume_group, r
 rw_rpc_step rw_rpc_search, rw_rpc_export_logs;
 rw_rpc_step rw_rpc_get_cluster, rw_rpc_list_topics, rw_rpc_get_topic, rw_rpc_create_topic,
     rw_rpc_alter_topic, rw_rpc_trim_topic, rw_rpc_delete_topic;
+rw_rpc_step rw_rpc_list_deleted_topics, rw_rpc_undelete_topic, rw_rpc_erase_deleted_topic;
 rw_rpc_step rw_rpc_list_groups, rw_rpc_get_group, rw_rpc_reset_offsets, rw_rpc_delete_group;
 rw_rpc_step rw_rpc_get_traffic, rw_rpc_get_group_settings, rw_rpc_list_transactions;
 rw_rpc_step rw_rpc_list_users, rw_rpc_set_user, rw_rpc_delete_user, rw_rpc_list_acls,

@@ -108,8 +108,10 @@ void rw_rpc_delete_topic(struct rw_rpc_call *call)
 {
     const Pb__DeleteTopicRequest *in = call->in;
     const struct rw_str name = rw_str(in->topic);
-    call->state = rw_rpc_ask_controller(call, rw_build_delete_topics(&call->arena, &name, 1),
-                                        rw_rpc_reply_if_accepted);
+    call->state = rw_rpc_ask_controller(
+        call,
+        rw_build_delete_topics(&call->arena, &name, 1, in->erase ? RW_ERASE_NOW : RW_ERASE_LATER),
+        rw_rpc_reply_if_accepted);
 }
 
 /* ---- TrimTopic ---- */

@@ -5,6 +5,7 @@
 #include "admin/topics.h"
 #include "cli/ranges.h"
 #include "cli/admin/results.h"
+#include "cli/admin/trash.h"
 
 /* ---- create ---- */
 
@@ -64,17 +65,19 @@ static int delete_these(struct rw_cli_client *client, struct rw_arena *arena,
     struct rw_str *names = rw_arena_array(arena, (size_t)l->n, sizeof(*names));
     for (int i = 0; i < l->n; i++)
         names[i] = rw_str(l->v[i]);
-    return rw_results_of_request(client, RW_CONTROLLER, rw_build_delete_topics(arena, names, l->n),
+    return rw_results_of_request(client, RW_CONTROLLER,
+                                 rw_build_delete_topics(arena, names, l->n, RW_ERASE_LATER),
                                  "topic", "deleted");
 }
 
 static int confirm(struct rw_cli *cli, const struct rw_name_list *l)
 {
-    char question[400];
+    const char *verb = rw_cli_has(cli, "now") ? "permanently erase" : "delete";
+    char question[600];
     if (l->n == 1)
-        snprintf(question, sizeof(question), "delete topic %s and all its records?", l->v[0]);
+        snprintf(question, sizeof(question), "%s topic %s and all its records?", verb, l->v[0]);
     else
-        snprintf(question, sizeof(question), "delete %d topics (%s, %s%s) and all their records?",
+        snprintf(question, sizeof(question), "%s %d topics (%s, %s%s) and all their records?", verb,
                  l->n, l->v[0], l->v[1], l->n > 2 ? ", ..." : "");
     return rw_cli_confirm(cli, question);
 }
@@ -82,6 +85,9 @@ static int confirm(struct rw_cli *cli, const struct rw_name_list *l)
 static int delete (struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     struct rw_name_list l = {NULL, 0};
+    if (rw_cli_has(cli, "id") &&
+        (!rw_cli_has(cli, "now") || rw_cli_has(cli, "regex") || rw_cli_operand_count(cli) > 1))
+        return rw_cli_usage(cli, "--id needs --now and the name of one deleted topic");
     int rc = rw_cli_topics(client, 0, rw_cli_has(cli, "regex"), false, &l);
     if (rc == RW_EXIT_OK && l.n == 0)
         rc = rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "rollway topic list shows the topics",
@@ -89,7 +95,8 @@ static int delete (struct rw_cli *cli, struct rw_cli_client *client, struct rw_a
     if (rc == RW_EXIT_OK)
         rc = confirm(cli, &l);
     if (rc == RW_EXIT_OK)
-        rc = delete_these(client, arena, &l);
+        rc = rw_cli_has(cli, "now") ? rw_cli_erase_topics(client, &l, arena)
+                                    : delete_these(client, arena, &l);
     rw_name_list_deinit(&l);
     return rc;
 }
@@ -158,6 +165,8 @@ const struct rw_command rw_cmd_topic_create = {
 
 static const struct rw_option delete_options[] = {
     {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression", NULL},
+    {"now", 0, RW_OPT_FLAG, NULL, "erase at once, also a topic that was deleted before", NULL},
+    {"id", 0, RW_OPT_STRING, "ID", "with --now: only the deleted topic with this id", NULL},
     {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
@@ -169,7 +178,9 @@ const struct rw_command rw_cmd_topic_delete = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "delete topics and all their records",
-    .text = "Asks for confirmation on a terminal. Otherwise, --yes is required.",
+    .text = "Asks for confirmation on a terminal. Otherwise, --yes is required. Without --now, the "
+            "records stay on disk for a day by default, and rollway topic undelete brings the "
+            "topic back.",
     .options = delete_options,
     .run_with_client = delete,
     .timeout_ms = RW_CLI_TIMEOUT_MS,

@@ -6,6 +6,7 @@
 #include "admin/reassignments.h"
 #include "cli/admin/describe_configs.h"
 #include "cli/admin/replica_states.h"
+#include "cli/admin/trash.h"
 #include "base/json.h"
 #include "cli/gone.h"
 #include "cli/ranges.h"
@@ -130,6 +131,8 @@ static int list_topics(struct rw_cli *cli, struct rw_cli_client *c, struct rw_ar
     struct rw_name_list l = {NULL, 0};
     bool wide = false;
     int rc = rw_cli_wide(cli, &wide);
+    if (rc == RW_EXIT_OK && rw_cli_has(cli, "deleted"))
+        return rw_cli_list_deleted(c, arena);
     if (rc == RW_EXIT_OK)
         rc = rw_cli_topics(c, 0, rw_cli_has(cli, "regex"), rw_cli_has(cli, "internal"), &l);
     int named = rw_cli_has(cli, "regex") ? 0 : rw_cli_operand_count(cli);
@@ -382,6 +385,7 @@ static int describe_topics(struct rw_cli *cli, struct rw_cli_client *client, str
 }
 
 static const struct rw_option list_options[] = {
+    {"deleted", 0, RW_OPT_FLAG, NULL, "show the deleted topics that can be undeleted", NULL},
     {"detailed", 'd', RW_OPT_FLAG, NULL, "also show unhealthy partitions", NULL},
     RW_OPTION_OUTPUT,
     {"internal", 'i', RW_OPT_FLAG, NULL, "show internal topics too", NULL},

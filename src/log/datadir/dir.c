@@ -15,6 +15,7 @@
 #include "log/format/checkpoint.h"
 #include "log/recovery/recovery.h"
 #include "log/datadir/inventory.h"
+#include "log/datadir/trash.h"
 #include "log/format/path.h"
 
 struct rw_log_dir {
@@ -160,7 +161,7 @@ static int see_name(void *arg, const char *name)
     struct rw_stat st;
     if (strlen(name) >= sizeof(topic))
         return RW_OK;
-    bool doomed = rw_name_ends(name, "-delete");
+    bool doomed = rw_name_ends(name, "-delete") && !rw_name_ends(name, RW_SUFFIX_TRASH);
     if (!doomed && !rw_name_partition(name, topic, &partition))
         return RW_OK;
     int rc = rw_path_join(&path, w->d->path, name, NULL);

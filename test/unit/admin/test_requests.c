@@ -46,7 +46,10 @@ static int build_all(struct rw_arena *a)
     const struct rw_admin_request all[] = {
         rw_build_create_topics(a, &topic, 1, true),
         rw_build_add_partitions(a, &topic, 1, false),
-        rw_build_delete_topics(a, &name, 1),
+        rw_build_delete_topics(a, &name, 1, RW_ERASE_LATER),
+        rw_build_erase_topics(a, &(struct rw_uuid){.b[0] = 1}, 1, RW_ERASE_TRASHED),
+        rw_build_list_deleted_topics(a),
+        rw_build_undelete_topic(a, name, (struct rw_uuid){0}, name),
         rw_build_delete_records(a, list, 3),
         rw_build_give_up(a, *list, 99),
         rw_build_describe_topics(a, &name, 1, true),

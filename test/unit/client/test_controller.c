@@ -20,9 +20,10 @@ static int16_t delete_topic(int refusals, int *ret_asked, int *ret_learnt)
     struct rw_admin admin = {cluster, .err = &err};
     assert_int_equal(rw_cluster_connect(cluster, &err), RW_OK);
     int before = broker.requests[RW_API_METADATA];
-    assert_int_equal(
-        rw_admin_ask(&admin, RW_CONTROLLER, rw_build_delete_topics(&arena, &name, 1), &response),
-        RW_OK);
+    assert_int_equal(rw_admin_ask(&admin, RW_CONTROLLER,
+                                  rw_build_delete_topics(&arena, &name, 1, RW_ERASE_LATER),
+                                  &response),
+                     RW_OK);
     const struct rw_delete_topics_response *m = response;
     int16_t error = m->responses[0].error_code;
     *ret_asked = broker.requests[RW_API_DELETE_TOPICS];

@@ -1,15 +1,20 @@
-/* See registry_topic.h. */
-#include "broker/authorization/registry_topic.h"
+/* See spared_topics.h. */
+#include "broker/authorization/spared_topics.h"
 
 #include "broker/authorization/admission.h"
 #include "meta/schemas.h"
+#include "meta/trash.h"
 
 static int16_t judge_topic(struct rw_request *req, const struct rw_meta_topic *t)
 {
-    struct rw_admission *a = rw_topic_is_registrys(t) ? rw_admission_of(req) : NULL;
+    const char *protection =
+        req->api->key == RW_API_DELETE_TOPICS ? rw_topic_deletion_problem(t) : NULL;
+    if (!protection && !rw_topic_is_registrys(t))
+        return RW_KERR_NONE;
+    struct rw_admission *a = rw_admission_of(req);
     if (a)
-        a->why = RW_SCHEMAS_IS_KEPT;
-    return (int16_t)(rw_topic_is_registrys(t) ? RW_KERR_INVALID_TOPIC_EXCEPTION : RW_KERR_NONE);
+        a->why = protection ? protection : RW_SCHEMAS_IS_KEPT;
+    return protection ? RW_KERR_POLICY_VIOLATION : RW_KERR_INVALID_TOPIC_EXCEPTION;
 }
 
 static int16_t judge_name(struct rw_request *req, void *item)
@@ -30,7 +35,7 @@ static int16_t judge_grown(struct rw_request *req, void *item)
     return judge_name(req, &((struct rw_create_partitions_request_topic *)item)->name);
 }
 
-bool rw_spare_registry_topic(struct rw_request *req)
+bool rw_spare_topics(struct rw_request *req)
 {
     if (req->api->key == RW_API_CREATE_PARTITIONS) {
         struct rw_create_partitions_request *in = req->in;
