@@ -50,7 +50,8 @@ int rw_trash_add_erasure(const struct rw_meta_topic *t, struct rw_meta_records *
     return rw_meta_add_config(list, &of, RW_STR_LIT(RW_TRASH_KEY), RW_STR_NULL);
 }
 
-int rw_decide_trash_expiry(const struct rw_meta *meta, int64_t now_ms, int64_t age_ms, struct rw_meta_records *list, int64_t *ret_wait_ms)
+int rw_decide_trash_expiry(const struct rw_meta *meta, int64_t now_ms, int64_t age_ms,
+                           struct rw_meta_records *list, int64_t *ret_wait_ms)
 {
     struct rw_meta_topic **all = rw_meta_trash(meta, list->arena);
     int64_t wait_ms = INT64_MAX, topics = 0, partitions = 0;
@@ -58,8 +59,7 @@ int rw_decide_trash_expiry(const struct rw_meta *meta, int64_t now_ms, int64_t a
         return RW_E_NOMEM;
     for (size_t i = meta->trash.n; i-- > 0;) {
         const struct rw_meta_topic *t = all[i];
-        const int64_t left_ms =
-            t->trash.erase_ms - rw_max(now_ms, t->trash.deleted_ms + age_ms);
+        const int64_t left_ms = t->trash.erase_ms - rw_max(now_ms, t->trash.deleted_ms + age_ms);
         const bool is_due = left_ms <= 0;
         topics += !is_due;
         partitions += is_due ? 0 : t->n_partitions;
@@ -92,7 +92,7 @@ static const struct rw_meta_topic *find_wanted(const struct rw_meta *meta,
     const struct rw_meta_topic *t, *found = NULL;
     size_t n = 0;
     for (size_t at = 0; (t = rw_map_next(&meta->trash, &at));)
-        if (rw_str_is(in->name, t->name) &&
+        if (rw_str_is(in->topic, t->name) &&
             (rw_uuid_is_zero(in->topic_id) || rw_uuid_eq(in->topic_id, t->id))) {
             found = t;
             n++;
@@ -188,7 +188,7 @@ int rw_decide_undelete(const struct rw_meta *meta, const struct rw_meta_policy *
                        const struct rw_undelete_topic_request *in,
                        struct rw_undelete_topic_response *out, struct rw_meta_records *list)
 {
-    const struct rw_str name = in->new_name.n < 0 ? in->name : in->new_name;
+    const struct rw_str name = in->new_name.n < 0 ? in->topic : in->new_name;
     const struct rw_meta_topic *t = find_wanted(meta, in, out);
     if (!t)
         return RW_OK;

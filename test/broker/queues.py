@@ -498,6 +498,19 @@ def _():
     same([], one.heartbeat(1)["assignment"]["topic_partitions"])
 
 
+@scenario("a queue goes on where it was when its topic is undeleted")
+def _():
+    b = Queue(records=3, broker=["share.coordinator.state.topic.num.partitions=1"])
+    one = Member(b)
+    same([(0, 2, 1)], one.fetch())
+    same("NONE", one.ack((0, 0, ACCEPT)))
+    b.delete("t")
+    b.restart()
+    b.run("topic", "undelete", "t")
+    two = Member(b)
+    same((1, 2), until(lambda: two.fetch(wait=100), "nothing is delivered")[0][:2])
+
+
 @scenario("a queue goes on where it was when its disk has failed syncs for a while")
 def _():
     b = Queue(records=3, broker=["share.coordinator.state.topic.num.partitions=1"])

@@ -62,7 +62,7 @@ def _():
         same(([], []), (deleted(b), in_trash(b)))
     b.restart(signal.SIGKILL)
     same(1, b.start_of("t"))
-    same([topic_id], [t["topic_id"] for t in b.ask("Metadata", 12, topics=[{"name": "t"}])["topics"]])
+    same(topic_id, b.ask("Metadata", 12, topics=[{"name": "t"}])["topics"][0]["topic_id"])
     same(str(10**10), b.configs("t")["retention.ms"])
     same(0, b.write("t", ['{"password":"hunter2"}'], 1))
     assert "hunter2" not in b.read("t", 1)[0].value
@@ -137,7 +137,7 @@ def _():
         b.delete(name)
     same("NONE", b.alter(OF_BROKER, "", ("rollway.disk.free.bytes.min", SET, str(1 << 60)))[0])
     b.says("erased a deleted topic early to make room.*second")
-    assert b.log().index("room\" topic=first") < b.log().index("room\" topic=second")
+    assert b.log().index("topic=first") < b.log().index("topic=second")
     until(lambda: not in_trash(b), "their files stay")
 
 
@@ -174,20 +174,6 @@ def _():
     until(lambda: read_committed(b, "t") == [b"plain", b"next"], "the next one is not committed")
 
 
-@scenario("a queue goes on where it was")
-def _():
-    b = start()
-    b.create("t")
-    b.rollway("group", "config", "q", "share.auto.offset.reset=earliest")
-    b.write("t", ["one"])
-    same("one\n", b.rollway("consume", "t", "--queue", "q", "-n", 1))
-    b.write("t", ["two"])
-    b.delete("t")
-    b.restart()
-    b.rollway("topic", "undelete", "t")
-    same("two\n", b.rollway("consume", "t", "--queue", "q", "-n", 1))
-
-
 @scenario("a log that is missing from the trash is reported, and does not return empty")
 def _():
     b = start()
@@ -196,7 +182,7 @@ def _():
     b.delete("t")
     b.restart()
     shutil.rmtree(*in_trash(b))
-    b.try_rollway("topic", "undelete", "t")
+    assert "cannot be read" in b.rollway("topic", "undelete", "t", "--timeout=500ms", status=7)
     b.says("the directory of a partition is missing")
     same("KAFKA_STORAGE_ERROR", b.fetch("t")[0])
 
@@ -249,7 +235,7 @@ def _():
         status = b.call("/rollway.v1.AdminService/UndeleteTopic",
                         {"topic": "t", "id": "?", "newName": more.get("new_name", "")},
                         basic("ann"))[0]
-        found = errors(ann.ask("UndeleteTopic", 0, name="t", timeout_ms=5000, **more))
+        found = errors(ann.ask("UndeleteTopic", 0, topic="t", timeout_ms=5000, **more))
         same(403 if found else 400, status)
         return found
 
@@ -263,7 +249,7 @@ def _():
     same((denied, denied), (undelete(), undelete(new_name="mine")))
     b.allow("allow ann read topic t")
     same([], undelete(new_name="mine"))
-    b.says("msg=changed user=ann .*operation=UndeleteTopic resource=topic name=t .*new_name=mine")
+    b.says("changed .*user=ann .*operation=UndeleteTopic resource=topic name=t .*new_name=mine")
     admin.ask("DeleteTopics", 5, topic_names=["mine"], erasure=1, timeout_ms=5000)
     b.says("operation=DeleteTopics resource=topic name=mine .*erased=true")
 

@@ -17,15 +17,17 @@ def _():
     c.create("t", SPREAD)
     writer, reader = Writer(c, "t", 3), Reader(c, "t", group="g", commits=True)
     writer.goes_on()
+    until(lambda: min(c.committed("g", "t", range(3)).values()) > 0, "the group does not commit")
     c.delete("t")
     until(lambda: all(len(in_trash(n)) == 3 for n in c.brokers), "logs are not in the trash")
     c.rollway("topic", "undelete", "t")
     writer.goes_on()
     c.settled("t")
+    reader.errors[:] = [e for e in reader.errors if "unknown" not in e.lower()]  # it was deleted
     check(c, "t", [writer], [reader], once=False)
 
 
-@scenario("a topic returns after a failover, also to brokers that were away or lost their disk")
+@scenario("a topic returns under another name after a failover, also to a broker that was away")
 def _():
     c = Cluster(combined=True, voters=3)
     c.create("t", SPREAD)
@@ -58,6 +60,7 @@ def _():
     c[1].stop()
     c[1].wipe()
     c[1].start()
+    c.formed()
     c.rollway("topic", "undelete", "t")
     c.settled("t")
     same(["a", "b"], values(c.equal_replicas("t")[0]))

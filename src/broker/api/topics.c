@@ -181,7 +181,7 @@ static void shard_is_tidy(struct rw_shard *s, struct rw_msg *m)
     rw_shard_send(is_last ? d->req->shard : s->broker->shards[d->shard++], m);
 }
 
-/* A key that stays behind does no harm: no topic gets that id again. */
+/* A key that stays behind does no harm: no other topic gets that id. */
 static void own_keys_removed(struct rw_node_request *a)
 {
     struct deletion *d = RW_CONTAINER(a, struct deletion, own_keys.ask.base);

@@ -28,7 +28,7 @@ void rw_handle_undelete_topic(struct rw_request *req)
 {
     const struct rw_undelete_topic_request *in = req->in;
     struct rw_undelete_topic_response *out = req->out;
-    if (rw_meta_trashed_as(rw_api_meta(req), in->name)) {
+    if (rw_meta_trashed_as(rw_api_meta(req), in->topic)) {
         rw_api_forward(req, in->timeout_ms, rw_api_end_whole);
         return;
     }

@@ -177,7 +177,7 @@ static void describe_undeletion(struct rw_shard *s, struct audited_item *it)
 {
     const struct rw_undelete_topic_request *in = it->change->in;
     (void)s;
-    add_str(&it->name, in->name);
+    add_str(&it->name, in->topic);
     if (in->new_name.n >= 0) {
         rw_buf_add_str(&it->detail, "new_name=");
         add_str(&it->detail, in->new_name);

@@ -94,7 +94,7 @@ bool rw_needs_for_delete_topics(struct rw_request *req)
 bool rw_needs_for_undelete_topic(struct rw_request *req)
 {
     const struct rw_undelete_topic_request *in = req->in;
-    return rw_may_undelete_topic(req->shard, req->principal, in->name, in->new_name) ||
+    return rw_may_undelete_topic(req->shard, req->principal, in->topic, in->new_name) ||
            rw_refuse(req, RW_KERR_TOPIC_AUTHORIZATION_FAILED);
 }
 

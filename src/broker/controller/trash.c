@@ -25,7 +25,8 @@ static void erase_due_topics(struct rw_timer *timer)
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
-    int rc = rw_decide_trash_expiry(&c->image, rw_controller_times(c).passed_ms, age_ms, &list, &wait_ms);
+    int rc = rw_decide_trash_expiry(&c->image, rw_controller_times(c).passed_ms, age_ms, &list,
+                                    &wait_ms);
     if (rc == RW_OK)
         rc = rw_controller_write(c, &list);
     if (rc == RW_OK && list.n > 0)

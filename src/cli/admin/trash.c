@@ -6,6 +6,7 @@
 #include "cli/admin/results.h"
 #include "cli/commands.h"
 #include "cli/table.h"
+#include "client/consumer.h"
 #include "wire/error.h"
 
 #define LIST_HINT "rollway topic list --deleted shows the deleted topics that are kept"
@@ -13,23 +14,19 @@
 typedef struct rw_list_deleted_topics_response trash;
 typedef struct rw_list_deleted_topics_response_topic trashed;
 
-/* Apache Kafka and earlier releases close the connection, and keep no deleted topics. */
+#define NO_TRASH                                                                                   \
+    "Apache Kafka and releases before 0.7.0 keep no deleted topics, and close the connection"
+
 static int ask_for_trash(struct rw_cli_client *c, struct rw_arena *arena, const trash **ret_trash)
 {
-    static const trash empty;
     void *response = NULL;
-    int rc = rw_cluster_refresh(c->cluster, NULL, 0, false, &c->err);
-    if (rc)
-        return rw_cli_client_fail(c, rc);
-    rc =
-        rw_admin_ask_once(&c->admin, RW_CONTROLLER, rw_build_list_deleted_topics(arena), &response);
-    if (rc && rc != RW_E_CLOSED)
-        return rw_cli_client_fail(c, rc);
-    if (rc)
-        rw_cli_note(c->cli, "the broker closed the connection when asked for deleted topics, as "
-                            "Apache Kafka and releases before 0.7.0 do, which keep none");
-    *ret_trash = rc ? &empty : response;
-    return RW_EXIT_OK;
+    const int rc =
+        rw_admin_ask(&c->admin, RW_CONTROLLER, rw_build_list_deleted_topics(arena), &response);
+    if (rc == RW_OK)
+        *ret_trash = response;
+    if (rc == RW_E_CLOSED)
+        rw_client_hint(&c->err, NO_TRASH);
+    return rc;
 }
 
 /* *ret_id stays as it is without the option. An exit code. */
@@ -93,9 +90,9 @@ int rw_cli_list_deleted(struct rw_cli_client *c, struct rw_arena *arena)
     int32_t n = 0;
     if (rw_cli_has(c->cli, "regex"))
         return rw_cli_usage(c->cli, "give --deleted or --regex, not both");
-    const int status = ask_for_trash(c, arena, &all);
-    if (status)
-        return status;
+    const int rc = ask_for_trash(c, arena, &all);
+    if (rc)
+        return rw_cli_client_fail(c, rc);
     trashed *shown = rw_arena_array(arena, (size_t)all->n_topics + 1, sizeof(*shown));
     for (int32_t i = 0; i < all->n_topics; i++)
         if (is_named(c->cli, all->topics[i].name))
@@ -129,13 +126,16 @@ int rw_cli_erase_topics(struct rw_cli_client *c, const struct rw_name_list *name
                         struct rw_arena *arena)
 {
     struct rw_uuid only = {0};
-    const trash *all = NULL;
+    const trash *all = &(trash){0};
     int status = read_id(c->cli, &only);
-    status = status ? status : ask_for_trash(c, arena, &all);
     if (status)
         return status;
-    int rc =
-        rw_cluster_refresh(c->cluster, (const char *const *)names->v, names->n, false, &c->err);
+    int rc = ask_for_trash(c, arena, &all);
+    if (rc == RW_E_CLOSED)
+        rw_cli_note(c->cli, "cannot list the deleted topics: " NO_TRASH);
+    if (rc == RW_OK || rc == RW_E_CLOSED)
+        rc =
+            rw_cluster_refresh(c->cluster, (const char *const *)names->v, names->n, false, &c->err);
     if (rc)
         return rw_cli_client_fail(c, rc);
     struct rw_str *existing = rw_arena_array(arena, (size_t)names->n, sizeof(*existing));
@@ -173,19 +173,23 @@ int rw_cli_erase_topics(struct rw_cli_client *c, const struct rw_name_list *name
 
 /* ---- undelete ---- */
 
-/* Replicas compare their logs first. Returns how many partitions still have no leader, or -1. */
-static int32_t await_leaders(struct rw_cli_client *c, const char *name)
+/* The replicas open their logs and compare them first. */
+static int await_service(struct rw_cli_client *c, const char *name, struct rw_arena *arena)
 {
-    int32_t leaderless = -1;
-    for (int attempt = 0; !rw_cluster_refresh(c->cluster, &name, 1, false, &c->err); attempt++) {
-        const struct rw_topic *t = rw_cluster_topic(c->cluster, name);
-        leaderless = t && t->n_partitions > 0 ? 0 : -1;
-        for (int32_t i = 0; t && i < t->n_partitions; i++)
-            leaderless += t->partitions[i].leader < 0;
-        if (leaderless == 0 || rw_cluster_backoff(c->cluster, attempt))
-            break;
+    struct rw_topic *t = NULL;
+    int64_t *offsets = NULL;
+    int rc;
+    for (int attempt = 0;; attempt++) {
+        rc = rw_cluster_refresh(c->cluster, &name, 1, false, &c->err);
+        rc = rc ? rc : rw_cluster_get_topic(c->cluster, name, false, &t, &c->err);
+        if (rc == RW_OK)
+            offsets = rw_arena_array(arena, (size_t)t->n_partitions, sizeof(*offsets));
+        if (rc == RW_OK)
+            rc = rw_list_offsets(c->cluster, t, NULL, t->n_partitions, RW_OFFSET_LATEST, false,
+                                 offsets, &c->err);
+        if (rc == RW_OK || rw_cluster_backoff(c->cluster, attempt))
+            return rc;
     }
-    return leaderless;
 }
 
 static const char *hint_for(int16_t error)
@@ -201,30 +205,27 @@ static int undelete(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena
 {
     const char *name = rw_cli_operand(cli, 0), *new_name = rw_cli_string(cli, "as", name);
     struct rw_uuid id = {0};
-    const trash *all = NULL;
     int status = read_id(cli, &id);
-    status = status ? status : ask_for_trash(c, arena, &all);
     if (status)
         return status;
-    if (all->n_topics == 0)
-        return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, NULL, "no deleted topics are kept");
     const struct rw_admin_request request = rw_build_undelete_topic(
         arena, rw_str(name), id, rw_cli_has(cli, "as") ? rw_str(new_name) : RW_STR_NULL);
     const int rc = rw_admin_demand(&c->admin, RW_CONTROLLER, request,
                                    rw_arena_printf(arena, "topic %s", name), NULL);
-    if (rc && hint_for(c->err.kafka))
+    if (rc == RW_E_CLOSED)
+        rw_client_hint(&c->err, NO_TRASH);
+    else if (rc && hint_for(c->err.kafka))
         rw_client_hint(&c->err, "%s", hint_for(c->err.kafka));
     if (rc)
         return rw_cli_client_fail(c, rc);
-    const bool is_served = await_leaders(c, new_name) == 0;
+    const bool is_served = await_service(c, new_name, arena) == RW_OK;
     struct rw_results results;
     rw_results_begin(&results, c, "topic");
     rw_results_add(&results, rw_str(new_name), "undeleted", RW_KERR_NONE, RW_STR_NULL);
     status = rw_results_end(&results);
-    return is_served
-               ? status
-               : rw_cli_fail(cli, RW_EXIT_PARTLY, "rollway cluster health says what they need",
-                             "some partitions of %s have no leader yet", new_name);
+    return is_served ? status
+                     : rw_cli_fail(cli, RW_EXIT_PARTLY, "rollway cluster health says why",
+                                   "topic %s cannot be read yet: %s", new_name, c->err.text);
 }
 
 static const struct rw_option undelete_options[] = {
@@ -245,7 +246,7 @@ const struct rw_command rw_cmd_topic_undelete = {
     .operands_max = 1,
     .summary = "bring a deleted topic back",
     .text = "A deleted topic is kept for a day by default, and rollway topic list --deleted shows "
-            "it. The command waits until every partition has a leader.",
+            "it. The command waits until every partition can be read.",
     .options = undelete_options,
     .examples = undelete_examples,
     .run_with_client = undelete,
