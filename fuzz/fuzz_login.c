@@ -7,6 +7,7 @@
 #include "broker/authentication/mapping.h"
 #include "fuzz.h"
 #include "sasl/bearer.h"
+#include "sasl/groups.h"
 #include "sasl/jwt.h"
 #include "sasl/plain.h"
 #include "sasl/providers.h"
@@ -48,7 +49,7 @@ static void try_sasl(struct rw_str text, struct rw_arena *arena)
 /* As a token, and as the claims of one: Base64 would hide those from the fuzzer. */
 static void try_token(struct rw_str text, struct rw_arena *arena)
 {
-    const struct rw_jwt_rules rules = {"i", "a,b", "sub", 30000};
+    const struct rw_jwt_rules rules = {"i", "a,b", "sub", 30000, "a.groups"};
     const int64_t now_ms = 1000000;
     struct rw_jwt jwt = {.claims = text};
     const char *user;
@@ -57,6 +58,8 @@ static void try_token(struct rw_str text, struct rw_arena *arena)
         RW_ASSERT(jwt.signature.n > 0 && jwt.signed_part.n < (size_t)text.n);
     if (!rw_jwt_check(&jwt, &rules, now_ms, arena, &user, &ends_ms))
         RW_ASSERT(rw_user_name_is_valid(rw_str(user)) && ends_ms > now_ms);
+    const char *groups = rw_groups_read(jwt.claims, rules.groups_claim, arena);
+    RW_ASSERT(!groups || (*groups && strlen(groups) < RW_GROUPS_BYTES_MAX));
 }
 
 static const char *provider_setting(const struct rw_settings *s, const char *key)

@@ -174,15 +174,13 @@ static bool fill_group(struct rw_book_group *g, const struct rw_alert_value *val
 {
     struct rw_rule_file file = {0};
     void *text = rw_arena_alloc(&g->arena, value->text.n + 1);
-    g->author.name = rw_arena_cstr(&g->arena, value->author);
-    if (!text || (value->author.n >= 0 && !g->author.name) ||
+    if (!text ||
+        !rw_principal_read(value->author, value->groups, value->address, &g->arena, &g->author) ||
         !rw_hashes_add(&g->topics, value->topics, (size_t)value->n_topics) ||
         !rw_book_copy_key(&g->key, &g->arena))
         return false;
     g->text =
         rw_slice(value->text.n ? memcpy(text, value->text.p, value->text.n) : text, value->text.n);
-    if (value->address.n == sizeof(g->author.ip))
-        memcpy(g->author.ip, value->address.p, sizeof(g->author.ip));
     if (rw_rules_read(g->text, &g->arena, &file, &g->err) == RW_OK && file.n_groups == 1)
         g->rules = file.groups[0];
     g->rules.name = g->key.group;

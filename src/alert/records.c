@@ -144,6 +144,7 @@ bool rw_record_set_author(struct rw_alert_value *value, const struct rw_principa
 {
     struct maker m = {.arena = arena};
     value->author = author->name ? rw_text_of(copy_text(&m, author->name)) : RW_STR_NULL;
+    value->groups = author->groups ? rw_text_of(copy_text(&m, author->groups)) : RW_STR_NULL;
     value->address = copy_bytes(&m, author->ip, sizeof(author->ip));
     return !m.has_failed;
 }

@@ -48,7 +48,7 @@ enum rw_acl_permission { RW_ACL_DENY = 2, RW_ACL_ALLOW };
 struct rw_acl {
     int8_t resource, pattern, operation, permission;
     struct rw_str name;      /* of the resource, or its beginning; the literal "*" is every one */
-    struct rw_str principal; /* "User:ann", "User:*" */
+    struct rw_str principal; /* "User:ann", "User:*", "Group:devs" */
     struct rw_str host;      /* an address, a network as "10.0.0.0/8", or "*" */
 };
 

@@ -3,26 +3,37 @@
 
 #include "base/bisect.h"
 
-enum { PREFIX_BYTES = sizeof(RW_USER_PREFIX) - 1 };
+#define USER  RW_STR_LIT(RW_USER_PREFIX)
+#define GROUP RW_STR_LIT(RW_GROUP_PREFIX)
 
 /* One question, and what the ACLs seen so far say to it. */
 struct inquiry {
-    struct rw_str user;
+    struct rw_str user, groups;
     const uint8_t *ip;
     enum rw_acl_operation operation;
     bool has_acls;
     const struct rw_acl *denies, *allows; /* the last that were heard */
 };
 
-/* As rw_text_compare() with "User:" + user. */
-static int compare_with_user(struct rw_str principal, struct rw_str user)
+/* As rw_text_compare() with type + name. */
+static int compare_with(struct rw_str principal, struct rw_str type, struct rw_str name)
 {
-    const int32_t n = principal.n < PREFIX_BYTES ? principal.n : PREFIX_BYTES;
-    const int order = rw_text_compare((struct rw_str){principal.p, n}, RW_STR_LIT(RW_USER_PREFIX));
-    return order ? order : rw_text_compare((struct rw_str){principal.p + n, principal.n - n}, user);
+    const int32_t n = principal.n < type.n ? principal.n : type.n;
+    const int order = rw_text_compare((struct rw_str){principal.p, n}, type);
+    return order ? order : rw_text_compare((struct rw_str){principal.p + n, principal.n - n}, name);
 }
 
-static bool is_super_user(const char *list, struct rw_str user)
+static bool is_named_by(const struct inquiry *q, struct rw_str principal)
+{
+    if (!rw_text_skip(&principal, RW_GROUP_PREFIX))
+        return compare_with(principal, USER, q->user) == 0;
+    for (struct rw_str rest = q->groups; rest.n > 0;)
+        if (rw_str_eq(rw_text_cut(&rest, '\n'), principal))
+            return true;
+    return false;
+}
+
+static bool is_super_user(const char *list, const struct inquiry *q)
 {
     while (list && *list) {
         list += strspn(list, "; \t");
@@ -30,7 +41,7 @@ static bool is_super_user(const char *list, struct rw_str user)
         list += one.n;
         while (one.n > 0 && (one.p[one.n - 1] == ' ' || one.p[one.n - 1] == '\t'))
             one.n--;
-        if (compare_with_user(one, user) == 0)
+        if (is_named_by(q, one))
             return true;
     }
     return false;
@@ -50,18 +61,46 @@ static bool covers(const struct rw_acl *acl, enum rw_acl_operation operation)
             acl->operation == RW_OP_DELETE || acl->operation == RW_OP_ALTER);
 }
 
-static void hear_entries_of(struct inquiry *q, const struct rw_acl_list *list, struct rw_str user)
+static void hear_entry(struct inquiry *q, const struct rw_acl_entry *e)
 {
-    size_t at = RW_BISECT(i, list->n, compare_with_user(list->entries[i]->acl.principal, user) < 0);
-    for (; at < list->n && !compare_with_user(list->entries[at]->acl.principal, user); at++) {
-        const struct rw_acl_entry *e = list->entries[at];
-        if (!covers(&e->acl, q->operation) || memcmp(q->ip, e->hosts.first, 16) < 0 ||
-            memcmp(q->ip, e->hosts.last, 16) > 0)
-            continue;
-        if (e->acl.permission == RW_ACL_ALLOW)
-            q->allows = &e->acl;
-        else
-            q->denies = &e->acl;
+    if (!covers(&e->acl, q->operation) || memcmp(q->ip, e->hosts.first, 16) < 0 ||
+        memcmp(q->ip, e->hosts.last, 16) > 0)
+        return;
+    if (e->acl.permission == RW_ACL_ALLOW)
+        q->allows = &e->acl;
+    else
+        q->denies = &e->acl;
+}
+
+static size_t first_entry_of(const struct rw_acl_list *list, struct rw_str type, struct rw_str name)
+{
+    return RW_BISECT(i, list->n, compare_with(list->entries[i]->acl.principal, type, name) < 0);
+}
+
+static void hear_entries_of(struct inquiry *q, const struct rw_acl_list *list, struct rw_str type,
+                            struct rw_str name)
+{
+    for (size_t at = first_entry_of(list, type, name);
+         at < list->n && !compare_with(list->entries[at]->acl.principal, type, name); at++)
+        hear_entry(q, list->entries[at]);
+}
+
+static bool is_of_group(const struct rw_acl_list *list, size_t at)
+{
+    return at < list->n && rw_text_begins(list->entries[at]->acl.principal, RW_GROUP_PREFIX);
+}
+
+static void hear_groups(struct inquiry *q, const struct rw_acl_list *list)
+{
+    size_t at = first_entry_of(list, GROUP, RW_STR_LIT(""));
+    if (rw_str_is(q->groups, RW_GROUPS_UNKNOWN)) {
+        for (; is_of_group(list, at); at++)
+            if (list->entries[at]->acl.permission == RW_ACL_DENY)
+                hear_entry(q, list->entries[at]);
+    } else if (is_of_group(list, at)) {
+        hear_entries_of(q, list, GROUP, RW_STR_LIT("*"));
+        for (struct rw_str rest = q->groups; rest.n > 0;)
+            hear_entries_of(q, list, GROUP, rw_text_cut(&rest, '\n'));
     }
 }
 
@@ -70,8 +109,10 @@ static void hear_list(struct inquiry *q, const struct rw_acl_list *list)
     if (!list)
         return;
     q->has_acls = true;
-    hear_entries_of(q, list, RW_STR_LIT("*"));
-    hear_entries_of(q, list, q->user);
+    hear_entries_of(q, list, USER, RW_STR_LIT("*"));
+    if (q->groups.n > 0)
+        hear_groups(q, list);
+    hear_entries_of(q, list, USER, q->user);
 }
 
 /* The ACLs that apply to this name and to all that begin with it. */
@@ -86,8 +127,10 @@ static void hear_wider_lists(struct inquiry *q, const struct rw_acls *set, int r
 
 static struct inquiry inquire(const struct rw_principal *who, enum rw_acl_operation operation)
 {
-    return (struct inquiry){
-        .user = rw_str(rw_principal_name(who)), .ip = who->ip, .operation = operation};
+    return (struct inquiry){.user = rw_str(rw_principal_name(who)),
+                            .groups = rw_str(who->groups),
+                            .ip = who->ip,
+                            .operation = operation};
 }
 
 bool rw_rules_reserve(const struct rw_rules *rules, enum rw_acl_operation operation,
@@ -105,7 +148,7 @@ static struct rw_verdict decide_as_kafka(const struct rw_rules *rules,
                                          enum rw_acl_resource resource, struct rw_str name)
 {
     struct inquiry q = inquire(who, operation);
-    if (who->is_broker || is_super_user(rules->super_users, q.user))
+    if (who->is_broker || is_super_user(rules->super_users, &q))
         return (struct rw_verdict){true, RW_REASON_SUPER_USER, NULL};
     if (!rules->acls)
         return (struct rw_verdict){false, RW_REASON_NOT_LOADED, NULL};

@@ -1,5 +1,5 @@
 /* May this user do that? The one decision behind every door, as Kafka's StandardAuthorizer makes
- * it, except on reserved topics. */
+ * it, except on reserved topics, and that the ACLs of the user's groups count too. */
 #pragma once
 
 #include "auth/acls.h"
@@ -13,7 +13,7 @@ struct rw_reserved_topic {
 
 struct rw_rules {
     const struct rw_acls *acls; /* NULL: not loaded yet, so only super users may anything */
-    const char *super_users;    /* "User:a;User:b"; may be NULL */
+    const char *super_users;    /* "User:a;Group:b"; may be NULL */
     bool is_open_without_acl;   /* allow.everyone.if.no.acl.found */
     const struct rw_reserved_topic *reserved; /* may be NULL */
 };

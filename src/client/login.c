@@ -82,21 +82,22 @@ int rw_conn_log_in(struct rw_client_conn *c, int64_t timeout_us, struct rw_clien
 {
     struct rw_dialer *dialer = c->stream->dialer;
     const struct rw_sasl_login *login = &dialer->security->login;
-    struct dialogue d = {.conn = c,
-                         .client.login = login,
-                         .deadline_us = rw_mono_us(c->env->clock) + timeout_us,
-                         .err = err};
+    struct dialogue d = {.conn = c, .client.login = login, .err = err};
     struct rw_err why;
     int rc = RW_OK;
     rw_arena_init(&d.arena, ANSWERS_MEMORY);
     c->env->rand->fill(c->env->rand, d.client.random, sizeof(d.client.random));
     if (login->mechanism == RW_SASL_OAUTHBEARER &&
-        (rc = rw_token_fetch(c->env, dialer, login, &d.client.token, &why)))
+        (rc = rw_token_fetch(c->env, dialer, login, RW_TOKEN_FOR_CLIENT, &d.client.token, &why))) {
         rw_client_fail(err, rc, "%s", why.text);
+        rw_client_hint(err, "check the identity provider, and the token settings of this client");
+    }
+    d.deadline_us =
+        rw_mono_us(c->env->clock) + timeout_us; /* the provider's time is not the broker's */
     if (rc == RW_OK)
         rc = choose_mechanism(&d);
-    if (rc == RW_OK)
-        rc = exchange_messages(&d);
+    if (rc == RW_OK && (rc = exchange_messages(&d)) == RW_E_AUTH)
+        rw_token_note_rejection(login);
     rw_sasl_client_deinit(&d.client);
     rw_buf_deinit(&d.message);
     rw_arena_deinit(&d.arena);

@@ -6,7 +6,7 @@
 #include "base/properties.h"
 #include "base/trim.h"
 #include "sasl/providers.h"
-#include "tls/web.h"
+#include "tls/token.h"
 
 /* The last of the file first. */
 struct rw_client_setting {
@@ -79,7 +79,8 @@ static int read_login(struct rw_client_security *s, struct rw_err *ret_err)
     if (line && rw_jaas_parse(rw_str(line), &s->arena, &jaas, &why))
         return rw_err_set(ret_err, why.code, "sasl.jaas.config: %s", why.text);
     s->logs_in = true;
-    return rw_sasl_login_read(mechanism, jaas, &s->settings, &s->login, ret_err);
+    const int rc = rw_sasl_login_read(mechanism, jaas, &s->settings, &s->login, ret_err);
+    return rc ? rc : rw_token_cache_new(&s->login);
 }
 
 static int read_protocol(struct rw_client_security *s, struct rw_vfs *vfs, struct rw_err *ret_err)
@@ -131,6 +132,7 @@ void rw_client_security_free(struct rw_client_security *s)
     if (!s)
         return;
     rw_tls_free(s->tls);
+    rw_token_cache_free(s->login.tokens);
     rw_arena_deinit(&s->arena);
     rw_free(s);
 }

@@ -185,8 +185,6 @@
     LIVE("sasl.login.refresh.min.period.seconds", SHORT, "60"),
     LIVE("sasl.login.refresh.window.factor", DOUBLE, "0.8"),
     LIVE("sasl.login.refresh.window.jitter", DOUBLE, "0.05"),
-    IDLE("sasl.login.retry.backoff.max.ms", LONG, "10000"),
-    IDLE("sasl.login.retry.backoff.ms", LONG, "100"),
     IDLE("sasl.oauthbearer.assertion.algorithm", STRING, "RS256"),
     IDLE("sasl.oauthbearer.assertion.claim.aud", STRING, NULL),
     IDLE("sasl.oauthbearer.assertion.claim.exp.seconds", INT, "300", RANGE(0, 86400)),

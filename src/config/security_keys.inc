@@ -111,6 +111,9 @@ EACH("sasl.oauthbearer.allow.unverified.audience", BOOLEAN, 0, .fallback = "fals
      .doc = "Whether expected.audience may be left out."),
 EACH("sasl.oauthbearer.sub.claim.name", STRING, 0, .fallback = "sub",
      .doc = "The claim that names the user."),
+EACH("rollway.sasl.oauthbearer.groups.claim.name", STRING, 0, .fallback = "groups",
+     .doc = "The claim that lists the user's groups, for ACLs with Group:NAME. Dots select a "
+            "nested claim. An empty value ignores groups."),
 EACH("sasl.oauthbearer.clock.skew.seconds", INT, 0, .fallback = "30",
      .doc = "By how much the identity provider's clock may differ."),
 EACH("sasl.oauthbearer.token.endpoint.url", STRING, 0,
@@ -123,4 +126,26 @@ EACH("sasl.oauthbearer.client.credentials.client.secret", PASSWORD, 0, .doc = "T
                                                                               "endpoint."),
 EACH("sasl.oauthbearer.scope", STRING, 0, .doc = "The scope that this node asks the token "
                                                  "endpoint for."),
+EACH("sasl.oauthbearer.header.urlencode", BOOLEAN, RW_CONFIG_UNLISTED, .fallback = "false",
+     .doc = "Whether the client id and secret are URL-encoded for the token endpoint, as RFC 6749 "
+            "requires."),
+EACH("sasl.login.retry.backoff.ms", LONG, 0, .unit = RW_UNIT_MS, .fallback = "100",
+     .doc = "Pause after a failed request to the token endpoint. It doubles with each failure."),
+EACH("sasl.login.retry.backoff.max.ms", LONG, 0, .unit = RW_UNIT_MS, .fallback = "10000",
+     .doc = "Longest pause between failed requests to the token endpoint."),
+
+{"rollway.console.session.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_SECURITY,
+ .unit = RW_UNIT_MS, .fallback = "28800000", RANGE(1, INT32_MAX),
+ .doc = "Time after which a user of the console must sign in again."},
+{"rollway.console.oidc.issuer", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY,
+ .doc = "Issuer URL of the OpenID Connect provider through which users sign in to the console."},
+{"rollway.console.oidc.client.id", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY,
+ .doc = "The console's client id at that provider."},
+{"rollway.console.oidc.client.secret", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, RW_ABOUT_SECURITY,
+ .doc = "The console's client secret; unset for a public client."},
+{"rollway.console.oidc.scope", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY,
+ .doc = "Space-separated scopes to request besides openid; default: those of profile, email and "
+        "groups that the provider supports."},
+{"rollway.console.oidc.truststore.location", RW_SCOPE_BROKER, RW_CONFIG_STRING, RW_ABOUT_SECURITY,
+ .doc = "PEM file with the CA certificates that verify the provider; default: the system's."},
 #undef EACH

@@ -31,7 +31,6 @@ static bool is_other_programs(struct rw_str name)
                                        "sasl.oauthbearer.client.id",
                                        "sasl.oauthbearer.config",
                                        "sasl.oauthbearer.extensions",
-                                       "sasl.oauthbearer.header.urlencode",
                                        "sasl.oauthbearer.method",
                                        "session.timeout.ms",
                                        "socket.timeout.ms",

@@ -159,17 +159,14 @@ void rw_pattern_note_viewer(struct rw_machine *m, struct rw_member *member,
     if (c->security_changes != m->meta->security_changes)
         c->metadata_version = 0;
     c->security_changes = m->meta->security_changes;
-    const char *name = rw_principal_name(who);
-    if (known && strcmp(known->name, name) == 0 && !memcmp(known->ip, who->ip, sizeof(who->ip)))
+    if (known && rw_principal_is_same(known, who))
         return;
-    const size_t size = strlen(name) + 1;
-    struct rw_principal *copy = rw_alloc(sizeof(*copy) + size);
+    struct rw_principal *copy = rw_alloc(sizeof(*copy) + rw_principal_text_bytes(who));
     if (!copy) {
         rw_machine_fail(m, RW_E_NOMEM);
         return;
     }
-    *copy = *who;
-    copy->name = memcpy(copy + 1, name, size);
+    *copy = rw_principal_move(who, (char *)(copy + 1));
     rw_free(member->viewer);
     member->viewer = copy;
     c->metadata_version = 0;

@@ -1,7 +1,11 @@
 /* See client.h. */
 #include "sasl/client.h"
 
+#include <stdlib.h>
+#include <strings.h>
 #include "sasl/bearer.h"
+
+enum { BACKOFF_MS = 100, BACKOFF_MAX_MS = 10000, HOUR_MS = 3600000 };
 
 static const char *either(const struct rw_jaas *jaas, int mechanism, const char *option,
                           const struct rw_settings *settings, const char *key)
@@ -10,10 +14,18 @@ static const char *either(const struct rw_jaas *jaas, int mechanism, const char 
     return value && *value ? value : rw_setting(settings, key);
 }
 
+static int64_t backoff_us_of(const struct rw_settings *s, const char *key, int64_t default_ms)
+{
+    const char *text = rw_setting(s, key);
+    const int64_t ms = text ? strtoll(text, NULL, 10) : 0;
+    return 1000 * (ms <= 0 ? default_ms : ms > HOUR_MS ? HOUR_MS : ms);
+}
+
 static int read_for_tokens(const struct rw_jaas *jaas, const struct rw_settings *s,
                            struct rw_sasl_login *ret_login, struct rw_err *ret_err)
 {
     const int m = RW_SASL_OAUTHBEARER;
+    const char *encodes = rw_setting(s, "sasl.oauthbearer.header.urlencode");
     const struct rw_sasl_login login = {
         .mechanism = m,
         .user = either(jaas, m, "clientId", s, "sasl.oauthbearer.client.credentials.client.id"),
@@ -22,7 +34,13 @@ static int read_for_tokens(const struct rw_jaas *jaas, const struct rw_settings 
         .scope = either(jaas, m, "scope", s, "sasl.oauthbearer.scope"),
         .token_url = rw_setting(s, "sasl.oauthbearer.token.endpoint.url"),
         .extensions = rw_setting(s, "sasl.oauthbearer.extensions"),
-        .jaas = jaas};
+        .jaas = jaas,
+        .encodes_header = encodes && strcasecmp(encodes, "true") == 0,
+        .backoff_us = backoff_us_of(s, "sasl.login.retry.backoff.ms", BACKOFF_MS),
+        .backoff_max_us = backoff_us_of(s, "sasl.login.retry.backoff.max.ms", BACKOFF_MAX_MS)};
+    if (encodes && !login.encodes_header && strcasecmp(encodes, "false") != 0)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "sasl.oauthbearer.header.urlencode must be true or false");
     if (!login.token_url)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url: https://... or "

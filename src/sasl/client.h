@@ -5,12 +5,17 @@
 #include "sasl/scram.h"
 #include "sasl/settings.h"
 
+struct rw_token_cache;
+
 /* Who one logs in as. */
 struct rw_sasl_login {
     int mechanism;
     const char *user, *password; /* OAUTHBEARER: the client's id and secret at the endpoint */
     const char *token_url, *scope, *extensions;
-    const struct rw_jaas *jaas; /* its ssl.* options say whom to trust at that URL */
+    const struct rw_jaas *jaas;         /* its ssl.* options say whom to trust at that URL */
+    bool encodes_header;                /* sasl.oauthbearer.header.urlencode */
+    int64_t backoff_us, backoff_max_us; /* between failed requests for a token */
+    struct rw_token_cache *tokens;      /* see tls/token.h; its owner sets it */
 };
 
 /* From JAAS options, or else the keys that stand for them. The strings are borrowed from there.

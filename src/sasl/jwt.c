@@ -28,7 +28,7 @@ bool rw_jwt_member(struct rw_str object, const char *name, struct rw_json_value 
     return found;
 }
 
-static const char *string_of(const struct rw_json_value *v, struct rw_arena *arena)
+const char *rw_jwt_text(const struct rw_json_value *v, struct rw_arena *arena)
 {
     char *text = v->kind == RW_JSON_STRING ? rw_arena_alloc(arena, (size_t)v->text.n + 1) : NULL;
     if (!text)
@@ -41,7 +41,7 @@ static const char *string_of(const struct rw_json_value *v, struct rw_arena *are
 const char *rw_jwt_string(struct rw_str object, const char *name, struct rw_arena *arena)
 {
     struct rw_json_value v;
-    return rw_jwt_member(object, name, &v) ? string_of(&v, arena) : NULL;
+    return rw_jwt_member(object, name, &v) ? rw_jwt_text(&v, arena) : NULL;
 }
 
 struct rw_slice rw_jwt_bytes(struct rw_str text, struct rw_arena *arena)
@@ -85,8 +85,7 @@ const char *rw_jwt_parse(struct rw_str token, struct rw_arena *arena, struct rw_
     return NULL;
 }
 
-/* Seconds, perhaps with a fraction. False: no number. */
-static bool time_of(const struct rw_json_value *v, struct rw_arena *arena, int64_t *ret_ms)
+bool rw_jwt_seconds(const struct rw_json_value *v, struct rw_arena *arena, int64_t *ret_ms)
 {
     const double far = 1e12; /* 30,000 years: microseconds of it still fit */
     const char *text = v->kind == RW_JSON_NUMBER ? rw_arena_cstr(arena, v->text) : NULL;
@@ -97,26 +96,28 @@ static bool time_of(const struct rw_json_value *v, struct rw_arena *arena, int64
     return true;
 }
 
-static bool is_expected(const char *audience, const char *expected)
+bool rw_jwt_lists(struct rw_str object, const char *name, const char *value, struct rw_arena *arena)
 {
-    for (struct rw_str rest = rw_str(expected); audience && rest.n >= 0;)
-        if (rw_str_is(rw_text_cut(&rest, ','), audience))
+    struct rw_json_value v, one;
+    if (!rw_jwt_member(object, name, &v))
+        return false;
+    if (v.kind != RW_JSON_ARRAY)
+        return rw_str_is(rw_str(rw_jwt_text(&v, arena)), value);
+    const struct rw_json_scan whole = rw_json_scan(object, NULL);
+    struct rw_json_scan list = rw_json_inside(&whole, &v);
+    while (rw_json_next_element(&list, &one) == RW_OK)
+        if (rw_str_is(rw_str(rw_jwt_text(&one, arena)), value))
             return true;
     return false;
 }
 
 static bool is_meant_for(struct rw_str claims, const char *expected, struct rw_arena *arena)
 {
-    struct rw_json_value v, one;
-    if (!rw_jwt_member(claims, "aud", &v))
-        return false;
-    if (v.kind != RW_JSON_ARRAY)
-        return is_expected(string_of(&v, arena), expected);
-    const struct rw_json_scan whole = rw_json_scan(claims, NULL);
-    struct rw_json_scan list = rw_json_inside(&whole, &v);
-    while (rw_json_next_element(&list, &one) == RW_OK)
-        if (is_expected(string_of(&one, arena), expected))
+    for (struct rw_str rest = rw_str(expected); rest.n >= 0;) {
+        const char *audience = rw_arena_cstr(arena, rw_text_cut(&rest, ','));
+        if (audience && rw_jwt_lists(claims, "aud", audience, arena))
             return true;
+    }
     return false;
 }
 
@@ -125,12 +126,12 @@ const char *rw_jwt_check(const struct rw_jwt *jwt, const struct rw_jwt_rules *ru
 {
     struct rw_json_value v;
     int64_t ends_ms, begins_ms;
-    if (!rw_jwt_member(jwt->claims, "exp", &v) || !time_of(&v, arena, &ends_ms))
+    if (!rw_jwt_member(jwt->claims, "exp", &v) || !rw_jwt_seconds(&v, arena, &ends_ms))
         return "the token does not say when it expires";
     if (ends_ms + rules->skew_ms <= now_ms)
         return "the token has expired";
     if (rw_jwt_member(jwt->claims, "nbf", &v) &&
-        (!time_of(&v, arena, &begins_ms) || begins_ms - rules->skew_ms > now_ms))
+        (!rw_jwt_seconds(&v, arena, &begins_ms) || begins_ms - rules->skew_ms > now_ms))
         return "the token is not valid yet";
     if (rules->issuer && *rules->issuer &&
         !rw_str_is(rw_str(rw_jwt_string(jwt->claims, "iss", arena)), rules->issuer))

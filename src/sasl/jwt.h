@@ -18,6 +18,7 @@ struct rw_jwt_rules {
     const char *audiences;  /* with commas; one of them must be named. NULL or "": any */
     const char *user_claim; /* "sub" */
     int64_t skew_ms;
+    const char *groups_claim; /* for groups.h */
 };
 
 /* Both return NULL, or why the token is refused. A token without a signature is. */
@@ -31,5 +32,12 @@ const char *rw_jwt_check(const struct rw_jwt *jwt, const struct rw_jwt_rules *ru
 bool rw_jwt_member(struct rw_str object, const char *name, struct rw_json_value *ret_value);
 /* A member that is a string without NUL, decoded. Else NULL. */
 const char *rw_jwt_string(struct rw_str object, const char *name, struct rw_arena *arena);
+/* The same for a value. */
+const char *rw_jwt_text(const struct rw_json_value *v, struct rw_arena *arena);
+/* Seconds, perhaps with a fraction. False: no number. */
+bool rw_jwt_seconds(const struct rw_json_value *v, struct rw_arena *arena, int64_t *ret_ms);
+/* Whether a member is this string, or an array that has it. */
+bool rw_jwt_lists(struct rw_str object, const char *name, const char *value,
+                  struct rw_arena *arena);
 /* Base64url, decoded. p is NULL when it is none. */
 struct rw_slice rw_jwt_bytes(struct rw_str text, struct rw_arena *arena);

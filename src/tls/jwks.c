@@ -294,3 +294,12 @@ enum rw_jwks_verdict rw_jwks_verify(struct rw_jwks *k, const struct rw_jwt *jwt,
     pthread_mutex_unlock(&k->lock);
     return verdict;
 }
+
+bool rw_jwks_claim_first_fetch(struct rw_jwks *k)
+{
+    pthread_mutex_lock(&k->lock);
+    const bool claims = k->set.n == 0 && !k->is_fetching && rw_mono_us(k->env->clock) >= k->due_us;
+    k->is_fetching |= claims;
+    pthread_mutex_unlock(&k->lock);
+    return claims;
+}

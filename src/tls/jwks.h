@@ -29,5 +29,8 @@ enum rw_jwks_verdict {
 
 /* asked_us: when the token arrived. Its key is unknown only if a later fetch did not bring it. */
 enum rw_jwks_verdict rw_jwks_verify(struct rw_jwks *k, const struct rw_jwt *jwt, int64_t asked_us);
+/* Whether no keys were fetched yet, and a fetch is due. The caller must then call rw_jwks_fetch().
+ */
+bool rw_jwks_claim_first_fetch(struct rw_jwks *k);
 /* Blocks. After a failure the old keys stay. */
 RW_MUST int rw_jwks_fetch(struct rw_jwks *k, struct rw_dialer *dialer, struct rw_err *ret_err);

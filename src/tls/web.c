@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include "base/base64.h"
 #include "base/text.h"
-#include "sasl/client.h"
+#include "sasl/jwt.h"
+#include "sasl/mechanism.h"
 #include "tls/private.h"
 
 #define FETCH_US 5000000
-enum { PIECE = 16384 };
+enum { PIECE = 16384, QUOTE_BYTES = 200 };
 
 int rw_small_file_read(struct rw_vfs *vfs, const char *path, struct rw_buf *out,
                        struct rw_err *ret_err)
@@ -52,14 +53,22 @@ const char *rw_web_take_address(struct rw_web_call *c, const char *text)
     return port > 0 && port <= UINT16_MAX ? text + digits : NULL;
 }
 
+/* Leaves the characters that Java's URLEncoder leaves. */
+static void add_encoded(struct rw_buf *out, const char *text)
+{
+    for (const char *p = text; *p; p++)
+        if (rw_text_is_letter(*p) || rw_text_is_digit(*p) || rw_text_is_among(*p, "_-.*"))
+            rw_buf_add_u8(out, (uint8_t)*p);
+        else
+            rw_buf_printf(out, "%%%02X", (uint8_t)*p);
+}
+
 void rw_web_add_field(struct rw_buf *form, const char *name, const char *value)
 {
-    if (value)
-        rw_buf_printf(form, "%s%s=", form->n ? "&" : "", name);
-    for (const char *p = value; p && *p; p++)
-        rw_buf_printf(form,
-                      rw_text_is_letter(*p) || rw_text_is_digit(*p) || *p == '_' ? "%c" : "%%%02X",
-                      (uint8_t)*p);
+    if (!value)
+        return;
+    rw_buf_printf(form, "%s%s=", form->n ? "&" : "", name);
+    add_encoded(form, value);
 }
 
 void rw_web_add_password(struct rw_buf *headers, const char *user, const char *password)
@@ -71,6 +80,17 @@ void rw_web_add_password(struct rw_buf *headers, const char *user, const char *p
     rw_buf_add_str(headers, "\r\n");
     headers->failed |= pair.failed;
     rw_buf_deinit(&pair);
+}
+
+void rw_web_add_client_secret(struct rw_buf *headers, const char *id, const char *secret)
+{
+    struct rw_buf user = {0}, password = {0};
+    add_encoded(&user, id);
+    add_encoded(&password, secret);
+    rw_web_add_password(headers, rw_buf_cstr(&user), rw_buf_cstr(&password));
+    headers->failed |= user.failed || password.failed;
+    rw_buf_deinit(&user);
+    rw_buf_deinit(&password);
 }
 
 static const char *no_setting(const struct rw_settings *s, const char *key)
@@ -133,6 +153,27 @@ static const char *jaas_setting(const struct rw_settings *s, const char *key)
                           RW_SASL_OAUTHBEARER, key);
 }
 
+/* RFC 6749 allows only printable ASCII in it, so nothing else reaches a log or a terminal. */
+static void quote_member(const struct rw_buf *body, const char *name, struct rw_buf *out)
+{
+    struct rw_arena arena;
+    rw_arena_init(&arena, 0);
+    const char *text =
+        rw_jwt_string((struct rw_str){(const char *)body->p, (int32_t)body->n}, name, &arena);
+    rw_buf_add_str(out, text ? ": " : "");
+    for (size_t i = 0; text && text[i] && i < QUOTE_BYTES; i++)
+        rw_buf_add_u8(out, text[i] >= ' ' && text[i] <= '~' ? (uint8_t)text[i] : ' ');
+    rw_arena_deinit(&arena);
+}
+
+static void append(struct rw_buf *to, const struct rw_buf *from)
+{
+    if (!from)
+        return;
+    rw_buf_add(to, from->p, from->n);
+    to->failed |= from->failed;
+}
+
 static int take_document(const struct rw_web_call *c, struct rw_buf *out, struct rw_err *ret_err)
 {
     const int status = c->answer.status;
@@ -141,8 +182,16 @@ static int take_document(const struct rw_web_call *c, struct rw_buf *out, struct
         return out->failed ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory") : RW_OK;
     }
     const bool is_refusal = status == 400 || status == 401 || status == 403;
-    return rw_err_set(ret_err, is_refusal ? RW_E_AUTH : RW_E_REFUSED,
-                      "%s%s has answered with status %d", c->host, rw_web_route(c), status);
+    struct rw_buf said = {0};
+    if (c->answer.body.n > 0) {
+        quote_member(&c->answer.body, "error", &said);
+        quote_member(&c->answer.body, "error_description", &said);
+    }
+    const int rc = rw_err_set(ret_err, is_refusal ? RW_E_AUTH : RW_E_REFUSED,
+                              "%s%s has answered with status %d%s", c->host, rw_web_route(c),
+                              status, rw_buf_cstr(&said));
+    rw_buf_deinit(&said);
+    return rc;
 }
 
 int rw_web_fetch(const struct rw_env *env, struct rw_dialer *dialer,
@@ -159,11 +208,8 @@ int rw_web_fetch(const struct rw_env *env, struct rw_dialer *dialer,
     if (rc)
         return rc;
     rw_buf_add_str(&c.headers, "Accept: application/json\r\n");
-    if (request->client) {
-        rw_web_add_password(&c.headers, request->client->user, request->client->password);
-        rw_web_add_field(&c.form, "grant_type", "client_credentials");
-        rw_web_add_field(&c.form, "scope", request->client->scope);
-    }
+    append(&c.headers, request->headers);
+    append(&c.form, request->form);
     struct rw_err why;
     rc = rw_web_send(&c, env->vfs, dialer, NULL, &settings.base, &why);
     if (rc == RW_OK)

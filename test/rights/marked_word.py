@@ -149,6 +149,7 @@ ROUTES = {
         ("/api/v1/alerts/try", True, group("all", *RULES), {"start": "2s"}),
     ],
     "http/monitoring.c": [("/(|metrics.*|livez|healthz|.*readyz?)", False, None, {})],
+    "http/sign_in.c": [(r"/(session|sign-\w+|oidc-\w+)", False, None, {})],
     "query/console.c": [(r"/app\.(js|css)", False, None, {})],
     "ingest/routes.c": [
         (".*/(ingest|jsonline|push|logs|_bulk|_doc|_doc/msg|_create/msg|events)", False, "{}\n",

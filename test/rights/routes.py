@@ -31,6 +31,8 @@ def check_route(b, file, path):
     if path in PROBES or file == "query/console.c":
         status, body = b.call(path)
         assert status in (200, 404) and b"zq7secret" not in body, path
+    elif file == "http/sign_in.c":  # see test/login/sign_in.py
+        same(405 if path == "/session" else 403, b.call(path, "")[0], path)
     elif path.startswith("/metrics"):
         same([401, 401, 403, 200], statuses(b, path), path)
     elif asked:

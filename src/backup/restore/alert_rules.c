@@ -49,6 +49,7 @@ static int send_group(struct rw_restore *r, const struct rw_alert_record *record
                                               .group = record->key.group,
                                               .text = record->value->text,
                                               .user = record->value->author,
+                                              .groups = record->value->groups,
                                               .address = record->value->address};
     return rw_admin_call_ruler(r->caller->admin, &in, &r->arena, ret_response);
 }

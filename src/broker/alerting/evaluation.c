@@ -384,15 +384,13 @@ static bool copy_args(struct rw_evaluation *e)
     struct rw_rule_place *place = &e->args.place;
     e->rule = *place->rule;
     e->group = (struct rw_rule_group){.limit = place->group->limit, .labels = place->group->labels};
-    e->who = *e->args.who;
     place->rule = &e->rule;
     place->group = &e->group;
     place->console = rw_arena_cstr(a, rw_str(place->console));
-    e->who.name = rw_arena_cstr(a, rw_str(e->who.name));
-    return place->console && (e->who.name || !e->args.who->name) && copy_text(a, &place->tenant) &&
-           copy_text(a, &e->rule.name) && copy_text(a, &e->rule.expr) &&
-           copy_pairs(a, &e->rule.labels) && copy_pairs(a, &e->rule.annotations) &&
-           copy_pairs(a, &e->group.labels);
+    return place->console && rw_principal_copy(e->args.who, a, &e->who) &&
+           copy_text(a, &place->tenant) && copy_text(a, &e->rule.name) &&
+           copy_text(a, &e->rule.expr) && copy_pairs(a, &e->rule.labels) &&
+           copy_pairs(a, &e->rule.annotations) && copy_pairs(a, &e->group.labels);
 }
 
 struct rw_evaluation *rw_evaluation_begin(struct rw_shard *s, const struct rw_evaluation_args *args)

@@ -36,11 +36,9 @@ static bool is_well_formed(const struct rw_alert_rules_request *in)
 
 bool rw_ruler_admit(struct rw_ruler_call *c, struct rw_principal *ret_who)
 {
-    struct rw_principal who = {.name = rw_arena_cstr(c->arena, c->in.user)};
-    if (c->in.address.n == sizeof(who.ip))
-        memcpy(who.ip, c->in.address.p, sizeof(who.ip));
+    struct rw_principal who;
     const bool writes = c->in.action == RW_BOOK_PUT || c->in.action == RW_BOOK_ADD;
-    if (c->in.user.n >= 0 && !who.name) {
+    if (!rw_principal_read(c->in.user, c->in.groups, c->in.address, c->arena, &who)) {
         rw_ruler_refuse(c, 503, "out of memory");
     } else if (!is_well_formed(&c->in)) {
         rw_ruler_refuse(c, 400, "the action, tenant or namespace is not valid");

@@ -135,6 +135,7 @@ static struct request *begin_request(struct rw_http_call *call, enum rw_book_act
     r->ask.in.tenant = rw_str(call->req->tenant);
     r->ask.in.space = r->ask.in.group = RW_STR_NULL;
     r->ask.in.user = rw_str(call->principal.name);
+    r->ask.in.groups = rw_str(call->principal.groups);
     r->ask.in.address = rw_slice(call->principal.ip, sizeof(call->principal.ip));
     return r;
 }

@@ -3,6 +3,7 @@
  * Envelope (KIP-590). When it cannot answer, the connection is closed, and the asker tries again.
  */
 #include "broker/api/api.h"
+#include "broker/api/safeguards.h"
 #include "broker/api/troubles.h"
 #include "broker/authorization/rights.h"
 #include "base/mem.h"
@@ -50,7 +51,10 @@ static void answered(struct rw_node_request *a)
 
 static void handle_directly(struct rw_request *req)
 {
-    ask_controller(req, &req->header, req->in, req->out, answered);
+    if (!rw_safeguards_pass(req))
+        rw_request_done(req);
+    else
+        ask_controller(req, &req->header, req->in, req->out, answered);
 }
 
 /* A controller with a trouble may not answer, so the question for those does not go to it. */

@@ -116,7 +116,7 @@ static void succeed(struct attempt *a, const char *user, int64_t ends_ms)
             lifetime_ms = left_ms > 0 ? left_ms : 1;
     }
     out->session_lifetime_ms = lifetime_ms;
-    if (rw_login_succeed(l, user,
+    if (rw_login_succeed(l, user, a->check.groups,
                          lifetime_ms ? rw_shard_now_us(s) + lifetime_ms * 1000 : INT64_MAX))
         end_step(a, false);
     else

@@ -77,12 +77,8 @@ void rw_handle_schema_registry(struct rw_request *req)
         return;
     struct asked *a = rw_arena_zalloc(&req->arena, sizeof(*a));
     struct rw_principal who = *req->principal;
-    if (in->is_passed_on) {
-        who = (struct rw_principal){.name = rw_arena_cstr(&req->arena, in->user)};
-        if (in->address.n == sizeof(who.ip))
-            memcpy(who.ip, in->address.p, sizeof(who.ip));
-    }
-    if (!a || (in->is_passed_on && in->user.n >= 0 && !who.name)) {
+    if (!a || (in->is_passed_on &&
+               !rw_principal_read(in->user, in->groups, in->address, &req->arena, &who))) {
         rw_api_no_memory(req);
         return;
     }

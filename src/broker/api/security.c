@@ -1,12 +1,16 @@
 /* ACLs, SCRAM users and quotas: described from this shard's image, changed by the controller. */
 #include "broker/authorization/access.h"
 #include "broker/api/api.h"
+#include "broker/api/safeguards.h"
 #include "broker/authorization/rights.h"
 #include "meta/decide_security.h"
 
 void rw_handle_change_of_security(struct rw_request *req)
 {
-    rw_api_forward(req, RW_API_NO_TIMEOUT_MS, rw_api_end_whole);
+    if (!rw_safeguards_pass(req))
+        rw_request_done(req);
+    else
+        rw_api_forward(req, RW_API_NO_TIMEOUT_MS, rw_api_end_whole);
 }
 
 static bool has_authorizer(struct rw_request *req)

@@ -14,6 +14,8 @@ static const char *const outcomes[] = {[RW_AUDIT_CHANGED] = "changed",
                                        [RW_AUDIT_PARTLY_CHANGED] = "partly changed",
                                        [RW_AUDIT_PERHAPS_CHANGED] = "perhaps changed",
                                        [RW_AUDIT_EXPORTED] = "exported",
+                                       [RW_AUDIT_SIGNED_IN] = "signed in",
+                                       [RW_AUDIT_SIGNED_OUT] = "signed out",
                                        [RW_AUDIT_NOT_CHANGED] = "not changed",
                                        [RW_AUDIT_DENIED] = "denied",
                                        [RW_AUDIT_LOGIN_REFUSED] = "login refused"};

@@ -10,6 +10,8 @@ enum rw_audit_outcome {
     RW_AUDIT_PARTLY_CHANGED,  /* some of its partitions */
     RW_AUDIT_PERHAPS_CHANGED, /* no answer came in time */
     RW_AUDIT_EXPORTED,        /* secrets, or what all users own, have been handed out */
+    RW_AUDIT_SIGNED_IN,       /* to the console */
+    RW_AUDIT_SIGNED_OUT,
     /* Anybody can cause these, so each user and address has a budget of lines for them. */
     RW_AUDIT_NOT_CHANGED,
     RW_AUDIT_DENIED,

@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "broker/service.h"
+#include "sasl/groups.h"
 #include "sasl/plain.h"
 
 #define KEYS_WAIT_US    100000
@@ -89,6 +90,8 @@ static bool judge_token(struct rw_credentials *c)
     case RW_JWKS_GOOD:
         why = rw_jwt_check(&c->jwt, &c->gate->token_rules, rw_shard_wall_ms(c->shard), &c->arena,
                            &c->user, &c->ends_ms);
+        if (!why)
+            c->groups = rw_groups_read(c->jwt.claims, c->gate->token_rules.groups_claim, &c->arena);
         break;
     case RW_JWKS_BAD_SIGNATURE:
         why = "the token's signature is wrong";

@@ -18,8 +18,9 @@ struct rw_credentials {
 
     /* RW_OK; RW_E_AUTH; RW_E_AGAIN: nobody knows now, and the client should try again. */
     int code;
-    const char *user; /* lives until rw_credentials_deinit() */
-    int64_t ends_ms;  /* Unix time; INT64_MAX: never */
+    const char *user;   /* lives until rw_credentials_deinit() */
+    const char *groups; /* likewise; as in struct rw_principal */
+    int64_t ends_ms;    /* Unix time; INT64_MAX: never */
 
     /* credentials.c's. */
     struct rw_arena arena;

@@ -9,6 +9,7 @@
 
 struct rw_mapping;
 struct rw_meta;
+struct rw_oidc_client;
 
 /* A listener's. Without tls and mechanisms it is open. */
 struct rw_gate {
@@ -42,12 +43,15 @@ struct rw_gates {
     struct rw_gate gates[RW_GATES]; /* Kafka's listeners by their index, then the two above */
     struct rw_way_out ways[RW_WAYS];
     int64_t timeout_us;
-    bool http_has_own_logins; /* listener.name.http.sasl.enabled.mechanisms */
-    uint8_t secret[32];       /* of this process */
+    bool http_has_own_logins; /* listener.name.http.sasl.enabled.mechanisms, or a provider */
+    const struct rw_oidc_client *provider; /* of the console's single sign-on; may be NULL */
+    struct rw_sessions *sessions;          /* of the console; NULL without an HTTP port */
+    uint8_t secret[32];                    /* of this process */
     struct rw_arena arena;
 
     /* The renewal is shard 0's, and the passwords are of all front shards. */
     struct rw_renewal *renewal;
+    struct rw_own_tokens *own_tokens;
     _Atomic int passwords_hashing; /* authentication/credentials.c */
     _Atomic uint8_t known_passwords[RW_KNOWN_PASSWORDS][RW_MARK_BYTES];
 };
@@ -73,8 +77,8 @@ static inline const struct rw_gate *rw_gate_of(const struct rw_broker *b, int in
 
 /* ---- renewal.c ---- */
 
-/* On shard 0, with its image, which may be NULL, before a listener opens. Does nothing without TLS.
- * RW_E_NOMEM. */
+/* On shard 0, with its image, which may be NULL, before a listener opens. Renews stores and
+ * this node's tokens. RW_E_NOMEM. */
 RW_MUST int rw_gates_watch(struct rw_shard *zero, const struct rw_meta *meta);
 /* The shard's configuration has changed: does not wait for the second to pass. */
 void rw_gates_look_now(struct rw_shard *zero);

@@ -5,6 +5,7 @@
 #include "broker/authentication/mapping.h"
 #include "broker/authentication/open_ports.h"
 #include "broker/authentication/private.h"
+#include "broker/authentication/sessions.h"
 #include "broker/authentication/sources.h"
 
 #define DAY_MS INT64_C(86400000)
@@ -152,6 +153,21 @@ static int read_gates(const struct rw_gate_maker *m, struct rw_gates *g, struct 
     return RW_OK;
 }
 
+static int read_console(const struct rw_gate_maker *m, struct rw_gates *g, struct rw_err *ret_err)
+{
+    const char *lender = lender_of_logins(m->config);
+    if (!rw_config_broker(m->config)->has_http)
+        return RW_OK;
+    if (rw_gates_read_provider(m, lender ? lender : "http", g))
+        return rw_err_set(ret_err, m->err->code, "%s", m->err->text);
+    g->http_has_own_logins |= g->provider != NULL;
+    const char *lifetime_ms =
+        rw_config_for_listener(m->config, "http", NULL, "rollway.console.session.ms");
+    return rw_sessions_new(m->env, strtoll(lifetime_ms, NULL, 10), &g->sessions)
+               ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory")
+               : RW_OK;
+}
+
 /* ---- ways out ---- */
 
 static int read_way(const struct rw_gate_maker *m, const struct rw_endpoint *like,
@@ -201,7 +217,11 @@ int rw_gates_new(const struct rw_env *env, const struct rw_config *config,
     const struct rw_gate_maker m = {env, config, &g->arena, &why};
     int rc = read_gates(&m, g, ret_err);
     if (rc == RW_OK)
+        rc = read_console(&m, g, ret_err);
+    if (rc == RW_OK)
         rc = read_ways(&m, g, ret_err);
+    if (rc == RW_OK && rw_ways_make_token_caches(g))
+        rc = rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc) {
         rw_gates_free(g);
         return rc;
@@ -226,6 +246,8 @@ void rw_gates_free(struct rw_gates *g)
     }
     for (size_t i = 0; i < RW_WAYS; i++)
         rw_tls_free(g->ways[i].tls);
+    rw_ways_free_token_caches(g);
+    rw_sessions_free(g->sessions);
     rw_arena_deinit(&g->arena);
     rw_free(g->renewal);
     rw_free(g);

@@ -72,6 +72,16 @@ static int demand_claim(const struct rw_gate_maker *m, const struct rw_settings 
                             key);
 }
 
+struct rw_jwt_rules rw_gate_token_rules(const struct rw_gate_settings *s)
+{
+    return (struct rw_jwt_rules){
+        .issuer = rw_setting(&s->base, "sasl.oauthbearer.expected.issuer"),
+        .audiences = rw_setting(&s->base, "sasl.oauthbearer.expected.audience"),
+        .user_claim = s->base.get(&s->base, "sasl.oauthbearer.sub.claim.name"),
+        .skew_ms = number_of(s, "sasl.oauthbearer.clock.skew.seconds", INT32_MAX) * 1000,
+        .groups_claim = rw_setting(&s->base, "rollway.sasl.oauthbearer.groups.claim.name")};
+}
+
 static int read_token_settings(const struct rw_gate_maker *m, const struct rw_gate_settings *s,
                                const struct rw_jaas *jaas, struct rw_gate *gate)
 {
@@ -79,11 +89,7 @@ static int read_token_settings(const struct rw_gate_maker *m, const struct rw_ga
     const struct rw_web_request source = {.url = rw_setting(&s->base, url_key), .jaas = jaas};
     const int64_t refresh_ms = number_of(s, "sasl.oauthbearer.jwks.endpoint.refresh.ms", YEAR_MS);
     struct rw_err why;
-    gate->token_rules = (struct rw_jwt_rules){
-        .issuer = rw_setting(&s->base, "sasl.oauthbearer.expected.issuer"),
-        .audiences = rw_setting(&s->base, "sasl.oauthbearer.expected.audience"),
-        .user_claim = s->base.get(&s->base, "sasl.oauthbearer.sub.claim.name"),
-        .skew_ms = number_of(s, "sasl.oauthbearer.clock.skew.seconds", INT32_MAX) * 1000};
+    gate->token_rules = rw_gate_token_rules(s);
     if (!source.url)
         return rw_err_set(m->err, RW_E_INVAL,
                           "OAUTHBEARER needs %s: tokens without a signature are never taken",

@@ -161,6 +161,8 @@ int rw_gates_watch(struct rw_shard *zero, const struct rw_meta *meta)
     const struct rw_broker *b = zero->broker;
     struct rw_gates *g = b->gates;
     bool has_tls = false;
+    if (rw_own_tokens_watch(zero))
+        return RW_E_NOMEM;
     for (size_t i = 0; g && i < RW_GATES; i++)
         has_tls |= g->gates[i].tls != NULL;
     for (size_t i = 0; g && i < RW_WAYS; i++)
@@ -198,6 +200,7 @@ void rw_gates_look_now(struct rw_shard *zero)
 void rw_gates_unwatch(struct rw_shard *zero)
 {
     struct rw_renewal *r = renewal_of(zero);
+    rw_own_tokens_unwatch(zero);
     if (!r)
         return;
     r->is_stopped = true;

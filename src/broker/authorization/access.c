@@ -22,14 +22,14 @@ enum { GRANTS = 256, GRANT_TEXT_BYTES = 220 };
 struct rw_grant {
     uint64_t changes; /* rw_access_changes() when it was decided; 0: the place is free */
     uint8_t ip[16];
-    uint8_t operation, resource, name_bytes, user_bytes;
-    char text[GRANT_TEXT_BYTES]; /* the resource's name, then the user's */
+    uint8_t operation, resource, name_bytes, user_bytes, groups_bytes;
+    char text[GRANT_TEXT_BYTES]; /* the resource's name, the user's, then the groups */
 };
 
 struct access_check {
     const uint8_t *ip;
     uint8_t operation, resource;
-    struct rw_str name, user;
+    struct rw_str name, user, groups;
 };
 
 /* NULL: it is not remembered. Before the shard's own image counts, changes are counted otherwise.
@@ -37,7 +37,7 @@ struct access_check {
 static struct rw_grant *place_of(struct rw_shard *s, const struct access_check *q)
 {
     struct rw_view *v = s->view;
-    if (!v || v->broker_epoch < 0 || q->name.n + q->user.n > GRANT_TEXT_BYTES ||
+    if (!v || v->broker_epoch < 0 || q->name.n + q->user.n + q->groups.n > GRANT_TEXT_BYTES ||
         (!v->grants && !(v->grants = rw_zalloc(GRANTS * sizeof(*v->grants)))))
         return NULL;
     const uint64_t hash =
@@ -50,7 +50,9 @@ static bool answers(const struct rw_grant *g, const struct access_check *q, uint
     return g->changes == changes && g->operation == q->operation && g->resource == q->resource &&
            memcmp(g->ip, q->ip, sizeof(g->ip)) == 0 &&
            rw_str_eq((struct rw_str){g->text, g->name_bytes}, q->name) &&
-           rw_str_eq((struct rw_str){g->text + g->name_bytes, g->user_bytes}, q->user);
+           rw_str_eq((struct rw_str){g->text + g->name_bytes, g->user_bytes}, q->user) &&
+           rw_str_eq((struct rw_str){g->text + g->name_bytes + g->user_bytes, g->groups_bytes},
+                     q->groups);
 }
 
 static void remember_grant(struct rw_grant *g, const struct access_check *q, uint64_t changes)
@@ -62,6 +64,7 @@ static void remember_grant(struct rw_grant *g, const struct access_check *q, uin
     g->resource = q->resource;
     g->name_bytes = (uint8_t)rw_text_move(q->name, &at).n;
     g->user_bytes = (uint8_t)rw_text_move(q->user, &at).n;
+    g->groups_bytes = (uint8_t)rw_text_move(q->groups, &at).n;
 }
 
 /* ---- refusals ---- */
@@ -87,8 +90,12 @@ bool rw_may(struct rw_shard *s, const struct rw_principal *who, enum rw_acl_oper
         return true;
     if (name.n < 0)
         name = RW_STR_LIT("");
-    const struct access_check q = {who->ip, (uint8_t)operation, (uint8_t)resource, name,
-                                   rw_str(rw_principal_name(who))};
+    const struct access_check q = {who->ip,
+                                   (uint8_t)operation,
+                                   (uint8_t)resource,
+                                   name,
+                                   rw_str(rw_principal_name(who)),
+                                   rw_str(who->groups ? who->groups : "")};
     struct rw_grant *grant = place_of(s, &q);
     if (grant && answers(grant, &q, rw_access_changes(s)))
         return true;

@@ -22,6 +22,8 @@ bool rw_envelope_client(struct rw_request *req, struct rw_principal *ret_client)
     struct rw_principal client = {.ip = {[10] = 0xff, 0xff}};
     const bool has_address = address.n == 4 || address.n == sizeof(client.ip);
     client.name = user_of(in->request_principal, &req->arena);
+    if (in->client_groups.n > 0 && !(client.groups = rw_arena_cstr(&req->arena, in->client_groups)))
+        return false;
     if (has_address)
         memcpy(client.ip + sizeof(client.ip) - address.n, address.p, address.n);
     /* Without an authorizer they are only for the audit log. */

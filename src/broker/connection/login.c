@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "broker/audit/audit.h"
 #include "broker/connection/conn.h"
 #include "broker/authentication/mapping.h"
@@ -94,11 +95,16 @@ void rw_login_free(struct rw_conn *c)
     rw_timer_stop(c->shard->loop, &c->login->deadline);
     rw_scram_deinit(&c->login->scram);
     rw_free(c->login->user);
+    rw_free(c->login->groups);
     rw_free(c->login);
 }
 
-bool rw_login_succeed(struct rw_login *l, const char *user, int64_t ends_us)
+bool rw_login_succeed(struct rw_login *l, const char *user, const char *groups, int64_t ends_us)
 {
+    if (!l->user && groups)
+        l->conn->principal.groups = l->groups = rw_strdup(groups);
+    if (rw_text_compare(rw_str(l->groups), rw_str(groups)) != 0)
+        return false;
     if (!l->user)
         l->conn->principal.name = l->user = rw_strdup(user);
     if (!l->user)
@@ -169,7 +175,7 @@ bool rw_login_admits(struct rw_conn *c, const uint8_t *frame, size_t n)
 {
     struct rw_login *l = c->login;
     const int key = n >= 4 ? rw_load_be16(frame) : -1;
-    if (c->sock->user && !l->user && !rw_login_succeed(l, c->sock->user, INT64_MAX))
+    if (c->sock->user && !l->user && !rw_login_succeed(l, c->sock->user, NULL, INT64_MAX))
         return turn_away(c, "out of memory");
     /* The user may have been deleted during the exchange, or while the connection moved. */
     if (has_deleted_user(c))

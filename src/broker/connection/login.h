@@ -24,6 +24,7 @@ struct rw_login {
     const char *refusal; /* the exchange is to end with this at its next message */
     struct rw_scram scram;
     char *user;      /* NULL until the first login; then it never changes */
+    char *groups;    /* likewise */
     int64_t ends_us; /* of the session; INT64_MAX: never */
     struct rw_timer deadline;
 };
@@ -40,8 +41,9 @@ void rw_logins_end_deleted(struct rw_shard *s);
 
 /* ---- for api/sasl.c ---- */
 
-/* Gives the connection its principal. ends_us: as above. False: no memory. */
-bool rw_login_succeed(struct rw_login *l, const char *user, int64_t ends_us);
+/* Gives the connection its principal. ends_us: as above. False: no memory, or the groups have
+ * changed, which requests in flight and sessions still rely on: the client must connect again. */
+bool rw_login_succeed(struct rw_login *l, const char *user, const char *groups, int64_t ends_us);
 /* No other request is read until this one is done with rw_login_answer(). */
 void rw_login_pause(struct rw_request *req);
 /* rw_request_done(). is_last: the connection is closed when the answer has left. */

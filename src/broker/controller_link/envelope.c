@@ -1,4 +1,5 @@
-/* A client's request travels to the controller with the client's name and address (KIP-590). */
+/* A client's request travels to the controller with the client's name, groups and address
+ * (KIP-590). */
 #include "broker/controller_link/uplink.h"
 #include "wire/frame.h"
 
@@ -36,6 +37,7 @@ bool rw_envelope_seal(struct rw_link_attempt *c)
     rw_writer_deinit(&w);
     const size_t skipped = memcmp(c->client->ip, ipv4, sizeof(ipv4)) == 0 ? sizeof(ipv4) : 0;
     e->client_host_address = rw_slice(c->client->ip + skipped, sizeof(c->client->ip) - skipped);
+    e->client_groups = rw_str(c->client->groups);
     c->remote.base.api_key = RW_API_ENVELOPE;
     c->remote.base.version = 0;
     c->remote.base.body = e;

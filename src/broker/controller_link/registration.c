@@ -9,6 +9,7 @@
 #include "broker/partition/store.h"
 #include "meta/masking.h"
 #include "meta/alerts.h"
+#include "meta/user_groups.h"
 #include "meta/balancer.h"
 #include "meta/brokers.h"
 #include "meta/levels.h"
@@ -59,7 +60,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 7];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 8];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -100,6 +101,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
             (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_BALANCER_FEATURE), 0, 1};
         r->features[r->n_features++] =
             (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_ALERTS_FEATURE), 0, 1};
+        r->features[r->n_features++] = (struct rw_broker_registration_request_feature){
+            RW_STR_LIT(RW_USER_GROUPS_FEATURE), 0, 1};
     }
     return r;
 }

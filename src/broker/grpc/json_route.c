@@ -32,7 +32,7 @@ static void answer_failure(struct rw_http_call *http, enum rw_rpc_status status,
     rw_json_init(&j, &text, 0);
     put_failure(&j, NULL, status, why);
     if (status == RW_RPC_UNAUTHENTICATED)
-        rw_buf_add_str(&http->headers, RW_HTTP_LOG_IN);
+        rw_http_ask_for_login(http);
     rw_http_answer_json(http, rw_rpc_http_status(status), &text);
 }
 

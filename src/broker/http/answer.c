@@ -5,6 +5,7 @@
 #include "base/calendar.h"
 #include "base/json.h"
 #include "base/varint.h"
+#include "broker/http/cookies.h"
 #include "broker/http/http_private.h"
 #include "broker/http/subrequest.h"
 #include "broker/http/warnings.h"
@@ -36,6 +37,7 @@ static const char *reason(int status)
                    {431, "Request Header Fields Too Large"},
                    {500, "Internal Server Error"},
                    {501, "Not Implemented"},
+                   {502, "Bad Gateway"},
                    {504, "Gateway Timeout"}};
     for (size_t i = 0; i < RW_COUNT(reasons); i++)
         if (reasons[i].status == status)
@@ -129,6 +131,13 @@ int rw_http_status_of(int code)
     return code == RW_E_IO || code == RW_E_OFFLINE ? 500 : 400;
 }
 
+/* Basic makes a browser show its own prompt, and the console has a page for that. */
+void rw_http_ask_for_login(struct rw_http_call *call)
+{
+    rw_buf_printf(&call->headers, "WWW-Authenticate: %s realm=\"rollway\"\r\n",
+                  rw_http_is_from_console(call->req) ? "Bearer" : "Basic");
+}
+
 void rw_http_fail_for_quota(struct rw_http_call *call, int32_t wait_ms, const char *quota)
 {
     const int32_t seconds = wait_ms / 1000 + 1;
@@ -178,7 +187,7 @@ void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...
     if (c->route && c->route->guard == RW_HTTP_INGEST)
         rw_http_warn_rejected(call, NULL, status, text);
     if (status == 401)
-        rw_buf_add_str(&call->headers, RW_HTTP_LOG_IN);
+        rw_http_ask_for_login(call);
     if ((status == 429 || status == 503) && !strstr(rw_buf_cstr(&call->headers), "Retry-After:"))
         rw_buf_add_str(&call->headers, "Retry-After: 1\r\n");
     if (wants_rpc_status(call->req)) {

@@ -14,9 +14,8 @@
 #include "broker/http/request.h"
 #include "broker/shard.h"
 
-#define RW_HTTP_JSON   "application/json"
-#define RW_HTTP_TEXT   "text/plain; charset=utf-8"
-#define RW_HTTP_LOG_IN "WWW-Authenticate: Basic realm=\"rollway\"\r\n" /* goes with 401 */
+#define RW_HTTP_JSON "application/json"
+#define RW_HTTP_TEXT "text/plain; charset=utf-8"
 
 struct rw_http_call {
     struct rw_shard *shard;
@@ -80,6 +79,9 @@ int rw_http_status_of(int code);
 /* {"error": text, "message": text}: Grafana and OTLP clients read the second name. */
 void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Adds the header that goes with status 401. */
+void rw_http_ask_for_login(struct rw_http_call *call);
 
 /* 429 with Retry-After; `quota` is the name of its key. */
 void rw_http_fail_for_quota(struct rw_http_call *call, int32_t wait_ms, const char *quota);

@@ -146,6 +146,7 @@ struct rw_http {
     struct rw_listener *listener;
     int last_home;
     struct rw_timer sampler;
+    struct rw_oidc_step *oidc_steps; /* sign_in_oidc.c */
 
     /* Of all together. */
     _Atomic int count;

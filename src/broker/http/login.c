@@ -1,11 +1,13 @@
 /* See login.h. A check of credentials cannot be canceled, so a login may outlive its request. */
 #include "broker/http/login.h"
 
+#include <stdio.h>
 #include "base/mem.h"
 #include "broker/authorization/needs.h"
 #include "broker/audit/audit.h"
 #include "broker/authentication/open_ports.h"
 #include "broker/connection/login.h"
+#include "broker/http/cookies.h"
 #include "broker/http/http_private.h"
 #include "broker/metrics/metrics.h"
 #include "meta/security.h"
@@ -32,14 +34,20 @@ static uint64_t mark_of_passwords(const struct rw_shard *s, const char *user)
     return mark;
 }
 
+static bool has_new_password(const struct rw_shard *s, const char *user, uint64_t mark)
+{
+    return mark && rw_access_image(s) && mark != mark_of_passwords(s, user);
+}
+
 static void review_login(struct rw_timer *t)
 {
     struct rw_http_login *l = RW_CONTAINER(t, struct rw_http_login, review);
     const struct rw_shard *s = l->credentials.shard;
     if (rw_shard_wall_ms(s) >= l->credentials.ends_ms)
         refuse_login(l, 401, "the token has expired: log in again");
-    else if (l->passwords && rw_access_image(s) &&
-             l->passwords != mark_of_passwords(s, l->who.name))
+    else if (l->has_session && !rw_sessions_have(s->broker->gates->sessions, &l->session))
+        refuse_login(l, 401, "the session has ended: sign in again");
+    else if (has_new_password(s, l->who.name, l->passwords))
         refuse_login(l, 401, "the user's password was changed or deleted: log in again");
     if (l->status)
         l->changed(l->arg);
@@ -71,6 +79,7 @@ static void take_verdict(struct rw_http_login *l)
         refuse_login(l, 503, "the login cannot be checked now; try again");
     } else {
         l->who.name = c->user;
+        l->who.groups = c->groups;
         l->passwords = c->ends_ms == INT64_MAX ? mark_of_passwords(c->shard, c->user) : 0;
         rw_timer_start_in(c->shard->loop, &l->review, REVIEW_US);
     }
@@ -97,6 +106,57 @@ static void check_header(struct rw_http_login *l, const char *authorization)
     rw_http_front_at(l->http, l->credentials.shard)->logins += l->is_pending;
     if (!l->is_pending)
         take_verdict(l);
+}
+
+/* ---- sessions ---- */
+
+int rw_http_find_session(const struct rw_shard *s, const struct rw_http_request *r,
+                         struct rw_arena *arena, struct rw_session_id *ret_id,
+                         struct rw_session *ret_session)
+{
+    struct rw_sessions *all = s->broker->gates ? s->broker->gates->sessions : NULL;
+    if (!all || !rw_session_id_read(rw_http_cookie(r, RW_COOKIE_SESSION), ret_id))
+        return RW_E_NOT_FOUND;
+    const int rc = rw_sessions_find(all, ret_id, arena, ret_session);
+    return rc == RW_OK && has_new_password(s, ret_session->who.name, ret_session->passwords)
+               ? RW_E_NOT_FOUND
+               : rc;
+}
+
+void rw_http_restore_token(struct rw_http_call *call, enum rw_http_guard guard,
+                           struct rw_http_request *r)
+{
+    const struct rw_http *h = rw_http_conn_of(call)->http;
+    struct rw_session_id id;
+    struct rw_session session;
+    if (r->authorization[0] || guard == RW_HTTP_METRICS ||
+        rw_http_find_session(call->shard, r, &call->arena, &id, &session) || !session.token)
+        return;
+    (void)snprintf(r->authorization, sizeof(r->authorization), "Bearer %s", session.token);
+    /* Another guard's token would count as a failed login. */
+    if (rw_http_identifies(h) && !rw_http_has_token(rw_http_access_of(&h->args.policy, guard), r))
+        r->authorization[0] = 0;
+}
+
+/* False: the request has no session of a user. A token's user counts only at the token's guard. */
+static bool take_session(struct rw_http_login *l, const struct rw_http_request *r)
+{
+    struct rw_credentials *c = &l->credentials;
+    struct rw_session session;
+    const int rc = rw_http_find_session(c->shard, r, &c->arena, &l->session, &session);
+    if (rc == RW_OK && session.token)
+        return false;
+    if (rc == RW_E_NOMEM) {
+        refuse_login(l, 503, "out of memory");
+    } else if (rc == RW_OK) {
+        l->has_session = true;
+        l->who.name = session.who.name;
+        l->who.groups = session.who.groups;
+        l->passwords = session.passwords;
+        c->ends_ms = INT64_MAX;
+        rw_timer_start_in(c->shard->loop, &l->review, REVIEW_US);
+    }
+    return rc != RW_E_NOT_FOUND;
 }
 
 /* ---- who it is ---- */
@@ -165,6 +225,8 @@ static void identify(struct rw_http_login *l, enum rw_http_guard guard,
         refuse_login(l, 503, RW_HTTP_NOT_SERVING);
     } else if (r->authorization[0]) {
         check_header(l, r->authorization);
+    } else if (take_session(l, r)) {
+        return;
     } else if (sock && sock->user) {
         if (!(l->who.name = rw_arena_cstr(&l->credentials.arena, rw_str(sock->user))))
             refuse_login(l, 503, "out of memory");

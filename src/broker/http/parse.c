@@ -90,6 +90,8 @@ static char *place_of(struct rw_http_parser *p, size_t *ret_cap)
                 {"content-type", r->content_type, sizeof(r->content_type)},
                 {"content-encoding", r->content_encoding, sizeof(r->content_encoding)},
                 {"authorization", r->authorization, sizeof(r->authorization)},
+                {"cookie", r->cookie, sizeof(r->cookie)},
+                {"x-requested-with", r->requested_with, sizeof(r->requested_with)},
                 {"origin", r->origin, sizeof(r->origin)},
                 {"sec-fetch-site", r->fetch_site, sizeof(r->fetch_site)},
                 {"x-forwarded-for", r->forwarded_for, sizeof(r->forwarded_for)},

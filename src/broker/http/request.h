@@ -39,6 +39,8 @@ struct rw_http_request {
     char content_type[128];
     char content_encoding[32];
     char authorization[RW_HTTP_HEADER_BYTES]; /* a token with many groups has over 10 kB */
+    char cookie[8192];                        /* other programs on the same host add theirs */
+    char requested_with[16];                  /* X-Requested-With: the console sends it */
     char origin[272];
     char fetch_site[32];    /* Sec-Fetch-Site */
     char forwarded_for[64]; /* X-Forwarded-For, X-Real-IP and Forwarded */

@@ -5,6 +5,7 @@
 #include "broker/authorization/quota.h"
 #include "broker/http/http_private.h"
 #include "broker/http/login.h"
+#include "broker/http/sign_in.h"
 #include "broker/service.h"
 
 #define TOO_MANY "too many requests at a time; try again"
@@ -25,6 +26,8 @@ static const struct rw_http_route *find_route(struct rw_http_conn *c)
 {
     const struct rw_http_route *const *tables = c->http->args.broker->service->routes;
     const struct rw_http_route *route = rw_http_find_route(rw_http_monitoring_routes, c);
+    if (!route)
+        route = rw_http_find_route(rw_http_sign_in_routes, c);
     while (!route && tables && *tables)
         route = rw_http_find_route(*tables++, c);
     return route;
@@ -134,6 +137,7 @@ enum rw_http_body rw_http_admit(struct rw_http_parser *p)
     }
     if (!is_guarded(c))
         return c->route ? RW_HTTP_BODY_DISCARD : RW_HTTP_BODY_SKIP;
+    rw_http_restore_token(&c->call, c->route->guard, &p->req);
     c->login = rw_http_login_new(&c->call, c->route->guard, &p->req, rw_http_login_changed, c);
     if (check_guard(c).status)
         return RW_HTTP_BODY_SKIP;

@@ -23,6 +23,10 @@ enum rw_metric {
     RW_METRIC_BAD_FRAMES,           /* closed for an impossible size or an undecodable request */
     RW_METRIC_CERTIFICATE_END,      /* gauge, on shard 0 only */
     RW_METRIC_LOGINS_FAILED,        /* TLS handshakes too */
+    RW_METRIC_PASSWORD_SIGN_INS,    /* of the console */
+    RW_METRIC_OIDC_SIGN_INS,
+    RW_METRIC_OIDC_SIGN_INS_FAILED,
+    RW_METRIC_TOKEN_RENEWALS_FAILED,
     RW_METRIC_ACCESS_DENIED,        /* rights that were asked for and missing */
     RW_METRIC_THROTTLED,            /* answers that asked for a pause because of a quota */
     RW_METRIC_IDLE_CLOSED,          /* closed by connections.max.idle.ms */

@@ -47,6 +47,18 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "rollway_certificate_end_timestamp_seconds", RW_GAUGE, RW_ABOUT_SECURITY,
         "Earliest expiry of the certificates in use, their chains and trusted CAs; 0 without TLS.",
         .label = KAFKA},
+    [RW_METRIC_PASSWORD_SIGN_INS] = {
+        "rollway_console_password_sign_ins", RW_COUNTER, RW_ABOUT_SECURITY,
+        "Sign-ins to the console with a password."},
+    [RW_METRIC_OIDC_SIGN_INS] = {
+        "rollway_console_oidc_sign_ins", RW_COUNTER, RW_ABOUT_SECURITY,
+        "Sign-ins to the console through OpenID Connect."},
+    [RW_METRIC_OIDC_SIGN_INS_FAILED] = {
+        "rollway_console_oidc_sign_ins_failed", RW_COUNTER, RW_ABOUT_SECURITY,
+        "Sign-ins through OpenID Connect that were rejected, or for which the provider failed."},
+    [RW_METRIC_TOKEN_RENEWALS_FAILED] = {
+        "rollway_token_renewals_failed", RW_COUNTER, RW_ABOUT_SECURITY,
+        "Failed attempts to renew the OAuth token with which this node authenticates to others."},
     [RW_METRIC_LOGINS_FAILED] = {
         "rollway_logins_failed", RW_COUNTER, RW_ABOUT_SECURITY,
         "Failed TLS handshakes, failed authentications, and unauthenticated requests.",

@@ -47,6 +47,8 @@ void rw_peer_login_free(struct rw_peer_login *l)
 
 static void end_login(struct rw_peer_login *l)
 {
+    if (l->err.code == RW_E_AUTH)
+        rw_token_note_rejection(l->args.who);
     l->args.done(l->args.arg, l->err.code ? &l->err : NULL,
                  rw_sasl_renewal_us(l->asked_us, l->lifetime_ms));
 }
@@ -72,7 +74,8 @@ static void make_message(struct rw_job *job)
     struct rw_peer_login *l = RW_CONTAINER(job, struct rw_peer_login, job);
     const struct rw_broker *b = l->args.shard->broker;
     if (l->args.who->mechanism == RW_SASL_OAUTHBEARER && l->client.step == 0 &&
-        rw_token_fetch(b->env, b->dialer, l->args.who, &l->client.token, &l->err))
+        rw_token_fetch(b->env, b->dialer, l->args.who, RW_TOKEN_FOR_NODE, &l->client.token,
+                       &l->err))
         return;
     l->err.code = rw_sasl_client_step(&l->client, l->answer, &l->message, &l->err);
 }

@@ -353,20 +353,18 @@ static size_t size_of(struct rw_str text)
 
 static struct rw_schemas_call *new_call(struct rw_schemas *r, struct rw_schemas_ask *a)
 {
-    const struct rw_str user = rw_str(a->who.name);
     struct rw_schemas_call *c =
         rw_zalloc(sizeof(*c) + size_of(a->method) + size_of(a->target) + size_of(a->body) +
-                  size_of(a->client) + size_of(user) + 1);
+                  size_of(a->client) + rw_principal_text_bytes(&a->who));
     if (!c)
         return NULL;
     char *at = (char *)(c + 1);
-    c->in.who = a->who;
     c->in.is_passed_on = a->is_passed_on;
     c->in.method = rw_text_move(a->method, &at);
     c->in.target = rw_text_move(a->target, &at);
     c->in.body = rw_text_move(a->body, &at);
     c->in.client = rw_text_move(a->client, &at);
-    c->in.who.name = rw_text_move(user, &at).p;
+    c->in.who = rw_principal_move(&a->who, at);
     c->registry = r;
     c->ask = a;
     c->call.may = may;

@@ -110,6 +110,7 @@ static void pass_on(struct rw_schemas_call *c)
                          c->in.body.n > 0 ? (size_t)c->in.body.n : 0),
         .is_passed_on = true,
         .user = rw_str(c->in.who.name),
+        .groups = rw_str(c->in.who.groups),
         .address = rw_slice(c->in.who.ip, sizeof(c->in.who.ip))};
     begin_attempt(c);
     c->to_leader =

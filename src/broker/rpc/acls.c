@@ -69,6 +69,11 @@ void rw_rpc_create_acl(struct rw_rpc_call *call)
     struct rw_acl a;
     if (!take_acl(call, ((const Pb__CreateAclRequest *)call->in)->acl, &a))
         return;
+    const char *problem = rw_principal_problem(a.principal);
+    if (problem) {
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "%s", problem);
+        return;
+    }
     call->state = rw_rpc_ask_controller(call, rw_build_create_acls(&call->arena, &a, 1),
                                         rw_rpc_reply_if_accepted);
 }

@@ -380,6 +380,8 @@ void rw_rpc_admit(struct rw_rpc_call *call, const struct rw_principal *who)
     call->caller.who = *who;
     if (who->name)
         call->caller.who.name = copy_text(call, who->name);
+    if (who->groups)
+        call->caller.who.groups = copy_text(call, who->groups);
     if ((call->method->flags & RW_RPC_CHANGES) && limits->why_no_changes)
         rw_rpc_deny(call, limits->why_no_changes);
     if ((call->method->flags & RW_RPC_READS) && limits->why_no_records)

@@ -103,9 +103,9 @@ void rw_search_engine_left(struct rw_search_engine *e);
 /* Who searches, and what they were given. */
 struct rw_reading {
     struct rw_principal who; /* is_broker also where there is no authorizer */
-    char *name;
-    struct rw_map topics; /* their names */
-    uint64_t checked_at;  /* rw_access_changes() */
+    char *texts;             /* of `who` */
+    struct rw_map topics;    /* their names */
+    uint64_t checked_at;     /* rw_access_changes() */
     struct rw_limit time;
     int64_t began_us;
 };

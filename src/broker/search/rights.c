@@ -43,13 +43,16 @@ int rw_reading_begin(struct rw_reading *r, struct rw_shard *s, const struct rw_p
                              .began_us = rw_shard_now_us(s),
                              .time = rw_quota_of(s, who, RW_STR_NULL, RW_QUOTA_TIME)};
     r->who.is_broker |= !rw_access_is_checked(s);
-    r->who.name = NULL;
+    r->who.name = r->who.groups = NULL;
     if (r->who.is_broker)
         return RW_OK;
     const int rc = check_named(s, who, q->filter, ret_err);
-    if (rc == RW_OK && !(r->who.name = r->name = rw_strdup(rw_principal_name(who))))
+    if (rc)
+        return rc;
+    if (!(r->texts = rw_alloc(rw_principal_text_bytes(who) + 1)))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    return rc;
+    r->who = rw_principal_move(who, r->texts);
+    return RW_OK;
 }
 
 void rw_reading_count_time(struct rw_reading *r, struct rw_shard *s)
@@ -64,7 +67,7 @@ void rw_reading_deinit(struct rw_reading *r)
     for (size_t at = 0; (topic = rw_map_next(&r->topics, &at));)
         rw_free(topic);
     rw_map_deinit(&r->topics);
-    rw_free(r->name);
+    rw_free(r->texts);
 }
 
 static bool is_named(const void *item, const void *key)

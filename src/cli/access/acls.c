@@ -40,8 +40,17 @@ int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_pa
 
 struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user)
 {
-    const bool has_type = strncmp(user, RW_USER_PREFIX, strlen(RW_USER_PREFIX)) == 0;
-    return rw_str(has_type ? user : rw_arena_printf(arena, RW_USER_PREFIX "%s", user));
+    const char *after = user;
+    while (rw_text_is_letter(*after))
+        after++;
+    return rw_str(*after == ':' ? user : rw_arena_printf(arena, RW_USER_PREFIX "%s", user));
+}
+
+int rw_cli_acl_check_principal(struct rw_cli *cli, struct rw_str principal)
+{
+    const char *problem = rw_principal_problem(principal);
+    return problem ? rw_cli_usage(cli, "'%.*s': %s", principal.n, principal.p, problem)
+                   : RW_EXIT_OK;
 }
 
 int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_operation)
@@ -94,8 +103,8 @@ void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl)
         why = "the * in its name is a literal character, not a wildcard";
     else if (!rw_acl_hosts(acl->host, &hosts))
         why = "its host is not an IP address, and host names are not resolved";
-    else if (acl->principal.n < 5 || memcmp(acl->principal.p, RW_USER_PREFIX, 5) != 0)
-        why = "only principals that begin with " RW_USER_PREFIX " can authenticate";
+    else
+        why = rw_principal_problem(acl->principal);
     if (!why)
         return;
     struct rw_buf text = {0};

@@ -17,8 +17,10 @@
  * `has_patterns`, a '*' at the end of a name makes it a prefix. */
 int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
                          struct rw_acl **ret_resources, int *ret_n);
-/* "User:ann" for "ann". */
+/* "User:ann" for "ann". What begins with a type, as "Group:devs" does, stays as it is. */
 struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user);
+/* A usage error unless somebody can have this principal. */
+int rw_cli_acl_check_principal(struct rw_cli *cli, struct rw_str principal);
 /* The operation of that name; else a usage error. */
 int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_operation);
 

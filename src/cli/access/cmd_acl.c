@@ -75,6 +75,10 @@ static int acls_named(struct rw_cli *cli, struct rw_arena *arena, struct rw_acl 
     uint32_t *bits = rw_arena_array(arena, (size_t)n_resources, sizeof(*bits));
     struct rw_acl *acls = rw_arena_array(arena, (size_t)n_resources * 32, sizeof(*acls));
     like.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
+    /* Kafka's tools can store other types, and those must be removable. */
+    if (rw_cli_command(cli) != &rw_cmd_acl_remove &&
+        (code = rw_cli_acl_check_principal(cli, like.principal)))
+        return code;
     code = operations_by_resource(cli, resources, n_resources, bits);
     for (int i = 0; i < n_resources; i++)
         for (int8_t operation = 0; bits[i] >> operation; operation++) {
@@ -290,7 +294,8 @@ const struct rw_command rw_cmd_acl_allow = {
             "alter-configs, cluster-action, idempotent-write and all. 'producer' stands for write, "
             "describe and create on topics and for the use of transactional ids; 'consumer' for "
             "read and describe on topics and read on groups. The user '*' matches every client, "
-            "whether authenticated or not.",
+            "whether authenticated or not. In the place of a user, Group:NAME matches everyone "
+            "whose token lists that group.",
     .options = create_options,
     .examples =
         (const struct rw_example[]){{"rollway acl allow shop producer --topic 'shop.*'",

@@ -15,10 +15,28 @@ struct question {
     struct rw_acl *about;
 };
 
+static int read_asker(struct rw_cli *cli, struct rw_arena *arena, struct rw_principal *who)
+{
+    struct rw_str name = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
+    const int code = rw_cli_acl_check_principal(cli, name);
+    if (rw_text_skip(&name, RW_USER_PREFIX)) {
+        who->name = name.p;
+    } else if (rw_text_skip(&name, RW_GROUP_PREFIX)) {
+        who->name = "*"; /* a member who has no ACLs of their own */
+        who->groups = name.p;
+    }
+    for (int i = 0; i < rw_cli_count(cli, "member-of"); i++) {
+        struct rw_str group = rw_str(rw_cli_list(cli, "member-of", i));
+        (void)rw_text_skip(&group, RW_GROUP_PREFIX);
+        who->groups =
+            who->groups ? rw_arena_printf(arena, "%s\n%s", who->groups, group.p) : group.p;
+    }
+    return code;
+}
+
 static int read_question(struct rw_cli *cli, struct rw_arena *arena, struct question *q)
 {
     const char *host = rw_cli_string(cli, "host", NULL);
-    const struct rw_str principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
     struct rw_acl_hosts hosts;
     int n = 0, code = rw_cli_acl_resources(cli, arena, false, &q->about, &n);
     if (!code)
@@ -34,8 +52,7 @@ static int read_question(struct rw_cli *cli, struct rw_arena *arena, struct ques
         return rw_cli_usage(cli, "--host takes one address");
     if (host)
         memcpy(q->who.ip, hosts.first, sizeof(q->who.ip));
-    q->who.name = principal.p + strlen(RW_USER_PREFIX);
-    return RW_EXIT_OK;
+    return read_asker(cli, arena, &q->who);
 }
 
 /* Those of one broker; all should have the same. */
@@ -85,9 +102,11 @@ static bool depends_on_address(const struct rw_acls *set, const struct question 
 {
     const struct rw_acl_entry *e;
     for (size_t at = 0; (e = rw_map_next(&set->by_id, &at));) {
-        const struct rw_str p = e->acl.principal;
-        const struct rw_str user = p.n >= 5 ? (struct rw_str){p.p + 5, p.n - 5} : p;
-        if (!rw_str_is(e->acl.host, "*") && (rw_str_is(user, "*") || rw_str_is(user, q->who.name)))
+        struct rw_str user = e->acl.principal;
+        const bool may_apply = rw_text_skip(&user, RW_USER_PREFIX)
+                                   ? rw_str_is(user, "*") || rw_str_is(user, q->who.name)
+                                   : q->who.groups != NULL;
+        if (may_apply && !rw_str_is(e->acl.host, "*"))
             return true;
     }
     return false;
@@ -152,6 +171,7 @@ static const struct rw_option options[] = {
     {"transactional-id", 0, RW_OPT_LIST, "NAME", "a transactional id", NULL},
     {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL},
     {"host", 0, RW_OPT_STRING, "ADDRESS", "the address that the user connects from", NULL},
+    {"member-of", 0, RW_OPT_LIST, "NAME", "a group that the user's token lists", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_acl_check = {
@@ -160,7 +180,8 @@ const struct rw_command rw_cmd_acl_check = {
     .operands_min = 2,
     .operands_max = 2,
     .summary = "check whether a user is allowed an operation, and why",
-    .text = "The exit status is 0 if the operation is allowed and 1 if it is denied. You need the "
+    .text = "USER may also be Group:NAME. The exit status is 0 if the operation is allowed and 1 "
+            "if it is denied. You need the "
             "Describe and DescribeConfigs permissions on the cluster.",
     .options = options,
     .examples = (const struct rw_example[]){{"rollway acl check billing read --topic orders",

@@ -78,7 +78,8 @@ static int add_login(struct rw_search_request *r, struct rw_dialer *dialer, stru
         return RW_OK;
     }
     rw_buf_add_str(out, "Authorization: Bearer ");
-    const int rc = rw_token_fetch(rw_os_env(), dialer, &s->login, out, ret_err);
+    const int rc =
+        rw_token_fetch(rw_os_env(), dialer, &s->login, RW_TOKEN_FOR_CLIENT, out, ret_err);
     rw_buf_add_str(out, "\r\n");
     return rc;
 }

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include "auth/diversion.h"
 #include "auth/rights.h"
 #include "base/mem.h"
 #include "random.h"
@@ -77,6 +78,52 @@ static void test_a_star_is_a_wildcard_only_alone_and_within_its_kind(void **stat
     assert_false(rw_rights_decide(&rules, &(struct rw_principal){0}, RW_OP_READ, RW_ON_GROUP,
                                   RW_STR_LIT("shops"))
                      .is_allowed);
+}
+
+static bool member_may(const char *groups, const char *topic)
+{
+    return rw_rights_decide(&rules, &(struct rw_principal){.name = "ann", .groups = groups},
+                            RW_OP_READ, RW_ON_TOPIC, rw_str(topic))
+        .is_allowed;
+}
+
+static void test_groups_allow_and_deny(void **state)
+{
+    (void)state;
+    add(RW_ACL_ALLOW, "Group:devs", RW_OP_READ, RW_ACL_PREFIXED, "shop");
+    add(RW_ACL_ALLOW, "Group:*", RW_OP_READ, RW_ACL_LITERAL, "news");
+    add(RW_ACL_ALLOW, "User:ann", RW_OP_READ, RW_ACL_LITERAL, "shop.wages");
+    add(RW_ACL_ALLOW, "User:ops", RW_OP_READ, RW_ACL_LITERAL, "*");
+    add(RW_ACL_DENY, "Group:temps", RW_OP_ALL, RW_ACL_LITERAL, "shop.wages");
+    assert_true(member_may("a\ndevs\nz", "shop.a") && member_may("a", "news"));
+    assert_false(member_may("dev\nops", "shop.a") || member_may(NULL, "news"));
+    assert_true(member_may("devs", "shop.wages"));
+    assert_false(member_may("devs\ntemps", "shop.wages"));
+    assert_false(member_may(RW_GROUPS_UNKNOWN, "shop.wages") ||
+                 member_may(RW_GROUPS_UNKNOWN, "news"));
+    rules.super_users = "Group:ops";
+    assert_true(member_may("ops\ntemps", "shop.wages"));
+    assert_false(may("ops", RW_OP_WRITE, "x"));
+}
+
+static void test_any_groups_together_can_divert_dead_letters(void **state)
+{
+    const struct rw_diversion d = {
+        .group = RW_STR_LIT("queue"), .source = RW_STR_LIT("in"), .target = RW_STR_LIT("out")};
+    struct rw_acl acl =
+        on_topic(RW_ACL_ALLOW, "Group:a", RW_OP_ALTER_CONFIGS, RW_ACL_LITERAL, "queue", "*");
+    struct rw_str user;
+    (void)state;
+    acl.resource = RW_ON_GROUP;
+    assert_int_equal(rw_acls_add(&set, id_of(n_ids++), &acl), RW_OK);
+    assert_int_equal(rw_diversion_find_user(&rules, &d, &user), 0);
+    add(RW_ACL_ALLOW, "Group:b", RW_OP_READ, RW_ACL_LITERAL, "out");
+    assert_int_equal(rw_diversion_find_user(&rules, &d, &user), 1);
+    add(RW_ACL_ALLOW, "Group:a", RW_OP_READ, RW_ACL_LITERAL, "in");
+    assert_int_equal(rw_diversion_find_user(&rules, &d, &user), 0);
+    add(RW_ACL_DENY, "Group:c", RW_OP_READ, RW_ACL_LITERAL, "in");
+    assert_int_equal(rw_diversion_find_user(&rules, &d, &user), 1);
+    assert_true(rw_str_is(user, "Group:c"));
 }
 
 static void test_any_acl_closes_what_is_open_without_one(void **state)
@@ -168,6 +215,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_deny_wins_and_only_allow_implies, begin),
         cmocka_unit_test_setup(test_a_star_is_a_wildcard_only_alone_and_within_its_kind, begin),
+        cmocka_unit_test_setup(test_groups_allow_and_deny, begin),
+        cmocka_unit_test_setup(test_any_groups_together_can_divert_dead_letters, begin),
         cmocka_unit_test_setup(test_any_acl_closes_what_is_open_without_one, begin),
         cmocka_unit_test_setup(test_hosts, begin),
         cmocka_unit_test_setup(test_a_right_on_any_topic, begin),
