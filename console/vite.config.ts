@@ -15,7 +15,7 @@ export default defineConfig({
   },
   server: {
     proxy: {
-      "^/(api/v1|rollway.v1|loki|prometheus|schemas|subjects|config|mode)": {
+      "^/(api/v1|rollway.v1|loki|prometheus|schemas|subjects|config|mode|session|sign-|oidc-)": {
         target: "http://127.0.0.1:9644",
       },
     },

@@ -1,13 +1,14 @@
 // The frame: navigation, the cluster's health, and the page that the address names.
-import { render } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { type ComponentChildren, render } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
 import "./style.css";
 import "./pages/pages.css";
 import "./search/search.css";
 import { type Address, Link, useAddress } from "./address";
 import { AccessContext, allows, type Right, Scope, usePolledAccess } from "./api/access";
-import { call } from "./api/call";
-import { ClusterContext, type Polled, refresh, usePoll } from "./api/poll";
+import { failureOf, rejections } from "./api/call";
+import { ClusterContext, type Polled, usePoll } from "./api/poll";
+import { returnFromProvider, useSession } from "./api/session";
 import type { Access, Cluster } from "./api/types";
 import { Alerts } from "./pages/alerts";
 import { GroupPage } from "./pages/group";
@@ -17,11 +18,12 @@ import { Nodes } from "./pages/nodes";
 import { Overview } from "./pages/overview";
 import { Closed, Elsewhere } from "./pages/reach";
 import { Security } from "./pages/security";
+import { SignIn, Who } from "./pages/sign-in";
 import { TopicPage } from "./pages/topic";
 import { Topics } from "./pages/topics";
 import { SchemasPage } from "./schemas/page";
 import { SearchPage } from "./search/page";
-import { counted, printable } from "./ui/format";
+import { counted } from "./ui/format";
 import { Badge, Loaded, Title } from "./ui/page";
 
 const CONSOLES_PAUSE_MS = 10000;
@@ -70,8 +72,7 @@ function Page({ page, topic, group, node, tab }: Address) {
 function Content({ address, access }: { address: Address; access: Polled<Access> }) {
   const { page = "" } = address;
   const { answer, failure } = access;
-  if (failure && (!answer || failure.code === "unauthenticated"))
-    return <Closed failure={failure} />;
+  if (failure && !answer) return <Closed failure={failure} />;
   if (!answer) return <p class="empty">Loading…</p>;
   if (isOffered(page, answer)) return <Page {...address} />;
   return (
@@ -115,14 +116,12 @@ const ReadOnly = ({ why }: { why: string }) => (
   </p>
 );
 
-/** A browser asks for a password only when a call is refused. */
-function Who({ access }: { access: Access }) {
-  const logIn = () => call("GetAccess", { needsLogin: true }).then(refresh, () => undefined);
-  if (access.user) return <span class="dim wide">{printable(access.user)}</span>;
-  return allows(access, "cluster:alter") ? null : <button onClick={logIn}>Log in</button>;
-}
-
-function Frame(props: { page?: string; access: Polled<Access>; cluster: Polled<Cluster> }) {
+function Frame(props: {
+  page?: string;
+  access: Polled<Access>;
+  cluster: Polled<Cluster>;
+  who: ComponentChildren;
+}) {
   const { answer: access } = props.access;
   const { answer: cluster, failure } = props.cluster;
   const isLost = (failure ?? props.access.failure)?.code === "unavailable";
@@ -140,7 +139,7 @@ function Frame(props: { page?: string; access: Polled<Access>; cluster: Polled<C
           ))}
       </nav>
       <div class="health" aria-live="polite">
-        {access && <Who access={access} />}
+        {props.who}
         {isLost ? (
           <Badge tone="bad">Unreachable</Badge>
         ) : (
@@ -164,7 +163,22 @@ function onKeyDown(event: KeyboardEvent) {
   document.getElementById("query")?.focus();
 }
 
-function App() {
+/** Whether Search or Alerts, which have a setting of their own, have asked for credentials. */
+function useOwnRejection(page?: string) {
+  const [rejectedAt, setRejectedAt] = useState<string>();
+  useEffect(() => {
+    const note = (event: Event) => {
+      if (!(event as CustomEvent<string>).detail.startsWith("rollway.v1.")) setRejectedAt(page);
+    };
+    rejections.addEventListener("unauthenticated", note);
+    return () => rejections.removeEventListener("unauthenticated", note);
+  }, [page]);
+  return rejectedAt === page;
+}
+
+/** `problem` is why the sign-in at the identity provider has failed. */
+function App({ problem }: { problem?: string }) {
+  const session = useSession();
   const access = usePolledAccess();
   const mayDescribe = allows(access.answer, "cluster:describe");
   const wanted = useAddress();
@@ -174,6 +188,20 @@ function App() {
   const isWatched = page === "overview" || page === "nodes";
   const cluster = usePoll("GetCluster", mayDescribe ? {} : null, () => (isWatched ? 700 : 3000));
   const place = [page, topic, group, node, subject, id].join("/");
+  const [signsInAt, setSignsInAt] = useState(problem && JSON.stringify(wanted));
+  const isRejected = useOwnRejection(page);
+  const signsIn =
+    signsInAt === JSON.stringify(wanted) ||
+    (page === "search" || page === "alerts"
+      ? isRejected && !!access.failure
+      : access.failure?.code === "unauthenticated");
+  const who = (access.answer ?? access.failure) && (
+    <Who
+      access={access.failure?.code === "unauthenticated" ? undefined : access.answer}
+      session={session}
+      onSignIn={signsIn ? undefined : () => setSignsInAt(JSON.stringify(wanted))}
+    />
+  );
   const main = useRef<HTMLElement>(null);
   // A link that was followed is gone with its page, and the keyboard would start at the top again.
   useEffect(() => {
@@ -182,8 +210,12 @@ function App() {
   return (
     <AccessContext.Provider value={access.answer}>
       <ClusterContext.Provider value={cluster}>
-        <Frame page={page} access={access} cluster={cluster} />
-        {page === "search" ? (
+        <Frame page={page} access={access} cluster={cluster} who={who} />
+        {signsIn ? (
+          <main class="page">
+            <SignIn session={session} problem={problem} />
+          </main>
+        ) : page === "search" ? (
           <SearchPage />
         ) : (
           <main key={place} ref={main} class="page" tabIndex={-1}>
@@ -196,4 +228,11 @@ function App() {
 }
 
 addEventListener("keydown", onKeyDown);
-render(<App />, document.getElementById("app") as HTMLElement);
+void returnFromProvider()
+  .then(
+    () => undefined,
+    (error) => failureOf(error).message,
+  )
+  .then((problem) =>
+    render(<App problem={problem} />, document.getElementById("app") as HTMLElement),
+  );

@@ -11,6 +11,7 @@ import {
   numbered,
   row,
   says,
+  signIn,
   status,
   submit,
   Suite,
@@ -75,12 +76,11 @@ test("a read-only broker offers no change", ["rollway.http.rpc.read.only=true"],
 });
 
 const FROM_AFAR = { extraHTTPHeaders: { "X-Forwarded-For": "192.0.2.1" } };
-const GUESSING = { httpCredentials: { username: "me", password: "wrong" } };
 
 for (const [setting, words, options] of [
   ["rpc=off", "The node is running, and its console is off"],
   ["rpc=local", "This console is open only to the node's own machine", FROM_AFAR],
-  ["rpc.token=secret", "This console needs a login", GUESSING],
+  ["rpc.token=secret", "the password is the value of rollway.http.rpc.token"],
   ["rpc=on", "Changes need a login or rollway.http.rpc.token"],
 ])
   test(
@@ -184,19 +184,19 @@ const SECURED = [
   "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
 ];
 
-async function visitor(page, httpCredentials) {
-  const other = await page.context().browser().newPage({ httpCredentials });
+async function visitor(page) {
+  const other = await page.context().browser().newPage();
   other.setDefaultTimeout(PATIENCE_MS);
   await open(other, { page: "topics" });
   return other;
 }
 
 async function visitorsHaveOnlyTheirRights(page) {
-  const stranger = await visitor(page, { username: "ann", password: "wrong" });
-  await says(stranger, "This console needs a login");
-  await audit(stranger, "stranger");
-  await stranger.close();
-  const ann = await visitor(page, { username: "ann", password: "hers" });
+  const ann = await visitor(page);
+  await signIn(ann, "ann", "wrong");
+  await says(ann, "the user or the password is wrong");
+  await audit(ann, "stranger");
+  await signIn(ann, "ann", "hers");
   await status(ann, "1 topic");
   await open(ann, {});
   await ann.getByRole("link", { name: "shop-orders" }).click();
@@ -211,7 +211,7 @@ async function visitorsHaveOnlyTheirRights(page) {
     "Partitions",
     "Traffic",
   ]);
-  assert.deepEqual(await ann.getByRole("button").allTextContents(), ["Show"]);
+  assert.deepEqual(await ann.getByRole("button").allTextContents(), ["Sign out", "Show"]);
   await audit(ann, "reader");
   const acl = { principal: "User:ann", operation: "write", resourceType: "topic" };
   await broker.call("CreateAcl", { acl: { ...acl, resource: "shop-orders" } });
@@ -225,9 +225,10 @@ async function visitorsHaveOnlyTheirRights(page) {
 async function anonymousVisitorLogsIn(page) {
   const anybody = { principal: "User:ANONYMOUS", operation: "describe", resourceType: "topic" };
   await broker.call("CreateAcl", { acl: { ...anybody, resource: "salaries" } });
-  const late = await visitor(page, { username: "ann", password: "hers" });
+  const late = await visitor(page);
   await link(late, "salaries").waitFor();
-  await button(late, "Log in").click();
+  await button(late, "Sign in").click();
+  await signIn(late, "ann", "hers");
   await link(late, "shop-orders").waitFor();
   await late.close();
   await broker.call("DeleteAcl", { acl: { ...anybody, resource: "salaries" } });
@@ -240,6 +241,7 @@ test(
     broker.headers = { Authorization: `Basic ${btoa("admin:secret")}` };
     for (const topic of ["shop-orders", "salaries"]) await broker.call("CreateTopic", { topic });
     await open(page, { page: "security" });
+    await signIn(page, "admin", "secret");
     for (const user of ["ann", MARKUP]) {
       await button(page, "Set user").click();
       await field(page, "Name").fill(user);
@@ -270,5 +272,4 @@ test(
     await submit(page, "Delete");
     await says(page, "There are no ACLs.");
   },
-  { httpCredentials: { username: "admin", password: "secret" } },
 );

@@ -33,6 +33,13 @@ export const field = (page, label) =>
     .getByLabel(label)
     .and(page.locator("input, select, textarea"));
 
+/** On the sign-in page. */
+export async function signIn(page, user, password) {
+  await field(page, "User").fill(user);
+  await field(page, "Password").fill(password);
+  await button(page.getByRole("main"), "Sign in").click();
+}
+
 /** Scrolls for 100 frames, and says what that cost. */
 export async function timeFrames(page, selector, pixels) {
   const session = await page.context().newCDPSession(page);

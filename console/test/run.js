@@ -6,6 +6,7 @@ import { tests as formats } from "./formats.js";
 import { launch, report } from "./frame.js";
 import { suite as schemas } from "./schemas.js";
 import { suite as search } from "./search.js";
+import { suite as signIn } from "./sign-in.js";
 
 for (const [name, test] of Object.entries(formats).filter(([name]) => name.match(process.argv[2])))
   try {
@@ -17,7 +18,7 @@ for (const [name, test] of Object.entries(formats).filter(([name]) => name.match
 
 const browser = await launch();
 try {
-  for (const suite of [cluster, broker, search, alerts, schemas])
+  for (const suite of [cluster, broker, search, alerts, schemas, signIn])
     await suite.run(browser, process.argv[2]);
 } finally {
   await browser.close();

@@ -29,6 +29,19 @@ export const mistake = (message: string) => new Failure("invalid_argument", mess
 export const failureOf = (error: unknown) =>
   error instanceof Failure ? error : new Failure("unavailable", UNREACHABLE);
 
+/** Has an event "unauthenticated", with the path, whenever a request lacks valid credentials. */
+export const rejections = new EventTarget();
+
+/** With this header, the broker does not make the browser prompt for a password. */
+export async function send(path: string, init: RequestInit) {
+  const headers = new Headers(init.headers);
+  headers.set("X-Requested-With", "rollway-console");
+  const response = await fetch(path, { ...init, headers });
+  if (response.status === 401)
+    rejections.dispatchEvent(new CustomEvent("unauthenticated", { detail: path }));
+  return response;
+}
+
 /** Throws a Failure unless it is a success. */
 export async function answerOf(request: Promise<Response>) {
   const response = await request;
@@ -41,7 +54,7 @@ export async function answerOf(request: Promise<Response>) {
 function post(method: Method, request: object, signal?: AbortSignal) {
   const service = OF_BROKER_SERVICE.includes(method) ? "BrokerService" : "AdminService";
   return answerOf(
-    fetch(`rollway.v1.${service}/${method}`, {
+    send(`rollway.v1.${service}/${method}`, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: JSON.stringify(request),

@@ -5,7 +5,7 @@ import { call, type Failure, failureOf, type Method } from "./call";
 import type { Answers, Cluster } from "./types";
 
 const PATIENCE_MS = 20000;
-/** Asking again would bring up the password prompt, or fill the broker's log, without end. */
+/** Asking again would fill the broker's log without end. */
 const REFUSALS = ["unauthenticated", "permission_denied"];
 const SAMPLES_MAX = 150;
 
@@ -14,9 +14,6 @@ export interface Polled<T> {
   answer?: T;
   failure?: Failure;
 }
-
-/** Until then a call may be waiting for somebody to type a password, and is not given up. */
-let hasAnswered = false;
 
 const wakes = new EventTarget();
 
@@ -49,14 +46,13 @@ export function usePolled<T>(
       stop();
       const own = (latest = new AbortController());
       const began = performance.now();
-      if (hasAnswered) timer = window.setTimeout(() => own.abort("late"), PATIENCE_MS);
+      timer = window.setTimeout(() => own.abort("late"), PATIENCE_MS);
       const news = await read(own.signal).then(
         (answer) => ({ answer, failure: undefined }),
         (error) => ({ failure: failureOf(error) }),
       );
       if (own !== latest || (own.signal.aborted && own.signal.reason !== "late")) return;
       clearTimeout(timer);
-      hasAnswered ||= !news.failure;
       setState((old) => ({ ...(old.id === id && old), ...news, id }));
       if (!document.hidden && !REFUSALS.includes(news.failure?.code ?? ""))
         timer = window.setTimeout(ask, pauseNow.current(performance.now() - began));

@@ -1,5 +1,5 @@
 // Alert rules, by the routes of Loki's ruler; see docs/logs/alerts.md.
-import { answerOf } from "./call";
+import { answerOf, send } from "./call";
 import { usePolled } from "./poll";
 
 /** Rights on this topic are those on rules. */
@@ -33,7 +33,7 @@ export interface RuleGroup {
 }
 
 async function readGroups(signal: AbortSignal) {
-  const response = await answerOf(fetch("prometheus/api/v1/rules", { signal }));
+  const response = await answerOf(send("prometheus/api/v1/rules", { signal }));
   return ((await response.json()) as { data: { groups: RuleGroup[] } }).data.groups;
 }
 
@@ -46,10 +46,10 @@ const pathOf = (...names: string[]) =>
 export function createRule(name: string, expr: string) {
   const body = JSON.stringify({ name, rules: [{ alert: name, expr }] });
   const headers = { "Content-Type": "application/yaml" };
-  return answerOf(fetch(`${pathOf("console")}?create=1`, { method: "POST", headers, body }));
+  return answerOf(send(`${pathOf("console")}?create=1`, { method: "POST", headers, body }));
 }
 
 export function deleteGroup({ file, name, tenant }: RuleGroup) {
   const headers: Record<string, string> = tenant ? { "X-Scope-OrgID": tenant } : {};
-  return answerOf(fetch(pathOf(file, name), { method: "DELETE", headers }));
+  return answerOf(send(pathOf(file, name), { method: "DELETE", headers }));
 }

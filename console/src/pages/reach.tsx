@@ -5,27 +5,6 @@ import type { Console } from "../api/types";
 import { printable } from "../ui/format";
 import { Problems, Title } from "../ui/page";
 
-const LogIn = () => (
-  <section class="card steps">
-    <h2>This console needs a login</h2>
-    <p>Where the cluster has users, log in as one of them. Otherwise type any user name, and:</p>
-    <ul>
-      <li>
-        in a container, the password that it has printed at its start (<code>docker logs</code>), or
-        its <code>CONSOLE_PASSWORD</code>;
-      </li>
-      <li>
-        elsewhere, the value of <code>rollway.http.rpc.token</code>.
-      </li>
-    </ul>
-    <p>
-      <button class="primary" onClick={() => location.reload()}>
-        Log in
-      </button>
-    </p>
-  </section>
-);
-
 const TurnOn = () => (
   <section class="card steps">
     <h2>The node is running, and its console is off</h2>
@@ -55,9 +34,8 @@ const ComeLocally = () => (
 );
 
 /** In the place of a page, while no call has been answered. */
-export function Closed({ failure: { code, message } }: { failure: Failure }) {
+export function Closed({ failure: { message } }: { failure: Failure }) {
   const advice =
-    (code === "unauthenticated" && <LogIn />) ||
     (message.includes("turned off") && <TurnOn />) ||
     (message.includes("own machine") && <ComeLocally />);
   return (

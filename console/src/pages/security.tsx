@@ -105,7 +105,7 @@ function CreateAcl() {
   };
   return (
     <Action label="Add ACL" needs="cluster:alter" submit="Add" primary run={create}>
-      <Field label="Principal" name="principal" placeholder="User:alice" required />
+      <Field label="Principal" name="principal" placeholder="User:alice or Group:devs" required />
       <Choice label="Permission" name="permission" options={["Allow", "Deny"]} />
       <Choice label="Operation" name="operation" options={OPERATIONS} />
       <Choice label="Resource type" name="resourceType" options={RESOURCE_TYPES} />

@@ -1,5 +1,5 @@
 // The schema registry, by Confluent's routes; see docs/use/schema-registry.md.
-import { answerOf } from "../api/call";
+import { answerOf, send } from "../api/call";
 import { type Polled, usePolled } from "../api/poll";
 
 export interface Version {
@@ -26,7 +26,7 @@ const TYPES: Record<string, string> = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON
 export const typeOf = ({ schemaType = "AVRO" }: Version): string => TYPES[schemaType] ?? schemaType;
 
 const get = async <T>(path: string, signal: AbortSignal): Promise<T> =>
-  (await (await answerOf(fetch(path, { signal }))).json()) as T;
+  (await (await answerOf(send(path, { signal }))).json()) as T;
 
 /** Schemas change seldom, and a list has all their texts. */
 const pause = (tookMs: number): number => Math.max(5000, 20 * tookMs);

@@ -1,5 +1,5 @@
 // The lines of /api/v1/search; see docs/logs/http-api.md.
-import { linesOf } from "../api/call";
+import { linesOf, send } from "../api/call";
 
 export type Params = Record<string, string>;
 
@@ -56,7 +56,7 @@ export const idOf = (row: Row) => `${row.topic}/${row.partition}/${row.offset}`;
 
 async function open(params: Params, signal: AbortSignal) {
   const body = new URLSearchParams(params);
-  const response = await fetch(SEARCH_URL, { method: "POST", body, signal });
+  const response = await send(SEARCH_URL, { method: "POST", body, signal });
   if (response.ok && response.body) return response.body;
   const answer = (await response.json().catch(() => ({}))) as { error?: string };
   const Failure = response.status < 500 && response.status !== 429 ? Refusal : Error;
