@@ -34,7 +34,7 @@ def acl(words: str) -> Fields:
         "resource_type": RESOURCES[resource],
         "resource_name": name[:-1] if is_prefix else name,
         "resource_pattern_type": 4 if is_prefix else 3,
-        "principal": "User:" + user,
+        "principal": user if user.startswith("Group:") else "User:" + user,
         "host": host,
         "operation": 2 + OPERATIONS.index(operation),
         "permission_type": 3 if permission == "allow" else 2,

@@ -1,3 +1,3 @@
-foreach name : ['listeners', 'stores', 'mechanisms', 'own_clients']
+foreach name : ['listeners', 'stores', 'mechanisms', 'own_clients', 'own_tokens', 'groups', 'sign_in']
   test('login/' + name, python, args: [files(name + '.py'), rollway_exe], protocol: 'tap', timeout: 120)
 endforeach

@@ -4,6 +4,7 @@
 from kit import main, same, scenario
 from kit.calls import Calls, fails, records_of
 from kit.permits import remove_acl, set_quota
+from kit.provider import Provider
 from kit.secured import Secured, basic
 
 
@@ -42,6 +43,20 @@ def _():
         records_of(reader, 1)
         remove_acl(kafka, "allow ann read topic open")
         fails("PERMISSION_DENIED", "right read", lambda: reader)
+
+
+@scenario("the ACLs of a token's groups apply")
+def _():
+    provider = Provider()
+    tokens = ["=".join(pair) for pair in provider.settings().items()]
+    with Secured("sasl.enabled.mechanisms=PLAIN,OAUTHBEARER", *tokens) as b:
+        for topic in ("open", "secret"):
+            as_user(b, "admin").write(topic, b"line")
+        b.allow("allow Group:devs read topic *", "deny Group:temps read topic secret")
+        token = provider.token("ann", groups=["devs", "temps"])
+        ann = Calls(b.http, metadata=[("authorization", "Bearer " + token)])
+        records_of(ann.Consume(topic="open"), 1)
+        fails("PERMISSION_DENIED", "right read", ann.Read, topic="secret")
 
 
 @scenario("over its quota, a user's calls wait before they move records")
