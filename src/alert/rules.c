@@ -216,20 +216,24 @@ static void read_document(struct reader *r, const struct rw_yaml *document)
 int rw_rules_read(struct rw_slice text, struct rw_arena *arena, struct rw_rule_file *ret_file,
                   struct rw_err *ret_err)
 {
-    struct reader r = {.arena = arena};
     struct rw_yaml documents;
-    size_t n = 0;
     if (text.n > 4 * (size_t)RW_RULES_FILE_BYTES_MAX) /* as it is written back, it may have grown */
         return rw_err_set(ret_err, RW_E_INVAL, "the file has more than 1 MiB of rules");
     const int rc = rw_yaml_read(text, arena, &documents, ret_err);
-    if (rc)
-        return rc;
-    for (const struct rw_yaml_item *item = documents.first; item; item = item->next)
+    return rc ? rc : rw_rules_of_documents(&documents, arena, ret_file, ret_err);
+}
+
+int rw_rules_of_documents(const struct rw_yaml *documents, struct rw_arena *arena,
+                          struct rw_rule_file *ret_file, struct rw_err *ret_err)
+{
+    struct reader r = {.arena = arena};
+    size_t n = 0;
+    for (const struct rw_yaml_item *item = documents->first; item; item = item->next)
         n += is_group(item->value) ? 1 : read_list(&r, item->value, "groups")->n;
     if (n > RW_RULES_MAX)
         refuse(&r, 1, "the file", "has more than 5000 groups");
     r.file.groups = allocate(&r, n, sizeof(*r.file.groups));
-    for (const struct rw_yaml_item *item = documents.first; item && r.file.groups;
+    for (const struct rw_yaml_item *item = documents->first; item && r.file.groups;
          item = item->next)
         read_document(&r, item->value);
     if (r.err.code)

@@ -6,6 +6,9 @@
 #include "base/buf.h"
 #include "base/code.h"
 
+struct rw_yaml;
+struct rw_yaml_writer;
+
 enum {
     RW_RULES_FILE_BYTES_MAX = 1 << 20,
     RW_RULES_MAX = 5000,
@@ -49,6 +52,9 @@ static inline int64_t rw_rules_interval_ms(const struct rw_rule_group *g)
 /* A file with `groups`, or one group by itself. RW_E_INVAL names the line. */
 RW_MUST int rw_rules_read(struct rw_slice text, struct rw_arena *arena,
                           struct rw_rule_file *ret_file, struct rw_err *ret_err);
+/* The same for a list of such files that has been parsed (document.h). */
+RW_MUST int rw_rules_of_documents(const struct rw_yaml *documents, struct rw_arena *arena,
+                                  struct rw_rule_file *ret_file, struct rw_err *ret_err);
 /* What reading leaves out: that queries and templates are sound. */
 RW_MUST int rw_rules_check(const struct rw_rule_file *file, struct rw_err *ret_err);
 /* Of a namespace, group or rule. NULL: it is fine. */
@@ -58,5 +64,7 @@ const char *rw_rules_warning(const struct rw_rule_file *file);
 
 /* rules_write.c. Appends a group by itself; failures are sticky in `out`. */
 void rw_rules_write(const struct rw_rule_group *group, struct rw_buf *out);
+/* The same, as the next value of a larger document (document_write.h). */
+void rw_rules_put_group(struct rw_yaml_writer *w, const struct rw_rule_group *g);
 /* Appends a map from each group's `space` to its groups, which have to follow each other. */
 void rw_rules_write_spaces(const struct rw_rule_file *file, struct rw_buf *out);
