@@ -50,16 +50,31 @@ struct rw_admin_request rw_build_describe_disks(struct rw_arena *arena, bool wit
 struct rw_admin_request rw_build_describe_sizes(struct rw_arena *arena, struct rw_str topic,
                                                 int32_t partitions)
 {
-    const struct rw_describe_log_dirs_request_topic row = {
-        topic, partitions, rw_admin_rows(arena, partitions, sizeof(*row.partitions))};
+    return rw_build_describe_sizes_of(arena,
+                                      &(struct rw_topic_spec){topic, .partitions = partitions}, 1);
+}
+
+struct rw_admin_request rw_build_describe_sizes_of(struct rw_arena *arena,
+                                                   const struct rw_topic_spec *topics, int32_t n)
+{
+    int32_t most = 0;
+    for (int32_t i = 0; i < n; i++)
+        most = topics[i].partitions > most ? topics[i].partitions : most;
+    int32_t *indexes = rw_admin_rows(arena, most, sizeof(*indexes)); /* the topics share them */
+    struct rw_describe_log_dirs_request_topic *rows = rw_admin_rows(arena, n, sizeof(*rows));
     struct rw_admin_request request = rw_build_describe_disks(arena, false);
     struct rw_describe_log_dirs_request *m = request.body;
-    for (int32_t i = 0; row.partitions && i < partitions; i++)
-        row.partitions[i] = i;
-    if (m && row.partitions && (m->topics = rw_admin_copy(arena, &row, 1, sizeof(row))))
-        m->n_topics = 1;
-    else
+    if (!m || !indexes || !rows) {
         request.body = NULL;
+        return request;
+    }
+    for (int32_t i = 0; i < most; i++)
+        indexes[i] = i;
+    for (int32_t i = 0; i < n; i++)
+        rows[i] = (struct rw_describe_log_dirs_request_topic){topics[i].name, topics[i].partitions,
+                                                              indexes};
+    m->topics = rows;
+    m->n_topics = n;
     return request;
 }
 

@@ -1,7 +1,7 @@
 /* Requests about the brokers, their disks and their features. */
 #pragma once
 
-#include "admin/request.h"
+#include "admin/topics.h"
 
 /* All but the first are Rollway's own, and other brokers ignore them (schema/describe_cluster.txt).
  */
@@ -26,5 +26,8 @@ struct rw_admin_request rw_build_describe_disks(struct rw_arena *arena, bool wit
 /* The same, for the replicas of one topic. */
 struct rw_admin_request rw_build_describe_sizes(struct rw_arena *arena, struct rw_str topic,
                                                 int32_t partitions);
+/* The same, for several topics. */
+struct rw_admin_request rw_build_describe_sizes_of(struct rw_arena *arena,
+                                                   const struct rw_topic_spec *topics, int32_t n);
 struct rw_admin_request rw_build_list_features(struct rw_arena *arena);
 struct rw_admin_request rw_build_unregister(struct rw_arena *arena, int32_t broker);

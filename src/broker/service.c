@@ -42,6 +42,7 @@
 #include "broker/registry/calls.h"
 #include "broker/replica/replicas.h"
 #include "broker/route/clock_rounds.h"
+#include "broker/route/prefix_usage.h"
 #include "broker/route/masks.h"
 #include "broker/route/route.h"
 #include "broker/search/hooks.h"
@@ -107,6 +108,8 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_standing_start(s);
     if (rc == RW_OK && s->index == 0)
         rc = rw_balancing_start(s);
+    if (rc == RW_OK && s->index == 0)
+        rc = rw_prefix_meter_start(s);
     if (rc == RW_OK && s->index == 0 && rw_config_broker(s->config)->is_clustered)
         rc = rw_clock_rounds_start(s);
     if (rc == RW_OK && s->index == 0)
@@ -135,6 +138,8 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     rw_schemas_follow_image(s);
     if (s->index == 0)
         rw_balancing_metadata_changed(s);
+    if (s->index == 0 && rw_view_touches(delta, RW_META_BROKERS_CONFIGURED))
+        rw_prefix_meter_limits_changed(s);
     if (s->index == 0)
         rw_state_writer_metadata_changed(s, delta);
     return rc;

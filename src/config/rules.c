@@ -1,6 +1,8 @@
 /* See rules.h. */
 #include "config/rules.h"
 
+#include <stdlib.h>
+#include "config/by_name.h"
 #include "mask/masks.h"
 #include "meta/masking.h"
 
@@ -97,4 +99,17 @@ bool rw_rules_is_list(const struct rw_config *file, enum rw_meta_setting kind, s
     *ret_value = rw_str(kind == RW_META_BROKER_SETTING ? rw_config_value(file, key, &source)
                                                        : key->fallback);
     return true;
+}
+
+/* Without memory the retention counts as unlimited, which no limit allows. */
+void rw_rules_topic_defaults(const struct rw_config *current, struct rw_meta_policy *policy)
+{
+    enum rw_config_source source;
+    struct rw_buf buf = {0};
+    const struct rw_config_key *key = rw_config_find(RW_SCOPE_TOPIC, RW_STR_LIT("retention.ms"));
+    const char *ms = rw_topic_config_value(current, key, NULL, 0, &buf, &source);
+    policy->retention_ms = ms && !buf.failed ? strtoll(ms, NULL, 10) : -1;
+    policy->cleanup_policy = rw_config_text(current, "log.cleanup.policy");
+    policy->in_sync_min = (int32_t)strtol(rw_config_text(current, "min.insync.replicas"), NULL, 10);
+    rw_buf_deinit(&buf);
 }

@@ -3,7 +3,7 @@
  * decides by these rules. A broker applies them too before it asks a controller elsewhere, because
  * Apache Kafka's takes keys and values that mean nothing here.
  *
- * The three functions are those of struct rw_meta_policy, which describes them.
+ * The first three functions are those of struct rw_meta_policy, which describes them.
  */
 #pragma once
 
@@ -20,3 +20,5 @@ RW_MUST int rw_rules_check_all(const struct rw_config *file, const struct rw_con
                                struct rw_arena *arena, struct rw_str *ret_why);
 bool rw_rules_is_list(const struct rw_config *file, enum rw_meta_setting kind, struct rw_str name,
                       struct rw_str *ret_value);
+/* Fills in what a topic inherits. The policy is valid as long as `current`. */
+void rw_rules_topic_defaults(const struct rw_config *current, struct rw_meta_policy *policy);

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "config/config.h"
+#include "meta/prefix_limits.h"
 
 static bool skip(struct rw_str *s, const char *prefix)
 {
@@ -36,7 +37,7 @@ bool rw_config_may_be_secret(struct rw_str name)
 {
     const struct rw_config_key *key = rw_config_find(RW_SCOPE_BROKER, name);
     key = key ? key : rw_config_of_listener(name);
-    return !key || key->type == RW_CONFIG_PASSWORD;
+    return key ? key->type == RW_CONFIG_PASSWORD : !rw_key_is_limits(name);
 }
 
 bool rw_config_is_plugins(struct rw_str name)

@@ -29,6 +29,8 @@ struct rw_meta_policy {
     bool unclean_by_default;    /* unclean.leader.election.enable */
     int32_t node_id;            /* the controller's */
     int32_t in_sync_min;        /* min.insync.replicas of brokers that have not told theirs */
+    int64_t retention_ms;       /* of a topic without a setting of its own */
+    const char *cleanup_policy; /* the same */
     struct rw_reports *reports; /* the one thing that a decision changes (reports.h) */
     const struct rw_sessions *sessions; /* for who is avoided (links.h); may be NULL */
     int32_t n_voters;

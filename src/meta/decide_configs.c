@@ -10,6 +10,7 @@
 #include "base/same.h"
 #include "base/text.h"
 #include "meta/drained.h"
+#include "meta/limit_checks.h"
 #include "meta/maintenance.h"
 #include "meta/guards.h"
 #include "meta/own_keys.h"
@@ -31,7 +32,8 @@ struct row {
     enum rw_meta_setting kind;
     const struct rw_pair *configs; /* as they are */
     size_t n_configs;
-    const struct rw_meta *meta; /* a topic's */
+    const struct rw_meta *meta;
+    const struct rw_limit_checks *limits;
 };
 
 struct settings {
@@ -109,6 +111,8 @@ static const char *place_problem(const struct row *row, struct rw_str name, stru
         (rw_str_is(name, RW_MAINTENANCE_KEY) || rw_str_is(name, RW_DEMOTED_KEY)))
         return RW_MAINTENANCE_KEY
             " is for one broker, not for all: see `rollway cluster maintenance`";
+    if (!is_for_all && rw_key_is_limits(name))
+        return "Limits are for all brokers, not for one: see `rollway limit set`";
     if (!is_for_all && value.n > 0 && rw_str_is(name, RW_DRAINED_KEY))
         return RW_DRAINED_KEY " is for all brokers, not for one: see `rollway cluster drain`";
     return NULL;
@@ -121,8 +125,10 @@ static int put_checked(struct settings *s, const struct row *row,
 {
     struct rw_str value = asked.value;
     if (!is_stored(row, asked.name, value)) {
-        const int rc = policy->check_value(policy->arg, row->kind, asked.name, asked.value, arena,
-                                           &value, ret_why);
+        const int rc = row->kind == RW_META_BROKER_SETTING && rw_key_is_limits(asked.name)
+                           ? rw_limits_check_setting(row->meta, asked, arena, &value, ret_why)
+                           : policy->check_value(policy->arg, row->kind, asked.name, asked.value,
+                                                 arena, &value, ret_why);
         if (rc)
             return rc;
         const char *problem = place_problem(row, asked.name, value);
@@ -227,6 +233,13 @@ static int commit_settings(struct row *row, int rc, struct rw_str why, const str
                 s->own, s->n, list->arena);
         rc = why.p ? RW_E_INVAL : RW_OK;
     }
+    if (rc == RW_OK && row->kind == RW_META_TOPIC_SETTING) {
+        why = rw_limits_settings_problem(row->limits, rw_meta_topic_by_id(row->meta, row->topic_id),
+                                         s->own, s->n);
+        if (why.p)
+            *row->error = RW_KERR_POLICY_VIOLATION;
+        rc = why.p ? RW_E_INVAL : RW_OK;
+    }
     if (rc == RW_OK && !validate_only)
         rc = add_difference(row, s, list);
     if (rc == RW_OK)
@@ -261,7 +274,6 @@ static void find_topic(const struct rw_meta *meta, struct row *row)
     }
     row->kind = RW_META_TOPIC_SETTING;
     row->topic_id = found->id;
-    row->meta = meta;
     row->configs = found->configs;
     row->n_configs = found->n_configs;
 }
@@ -305,13 +317,17 @@ static struct rw_str key_of(int8_t type, struct rw_str name, struct rw_arena *ar
 }
 
 /* Finds what the rows mean, where nothing is wrong with them yet. */
-static int find_all(const struct rw_meta *meta, struct row *rows, int32_t n, struct rw_arena *arena)
+static int find_all(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                    struct row *rows, int32_t n, struct rw_arena *arena)
 {
     struct rw_str *keys = rw_arena_array(arena, (size_t)n + 1, sizeof(*keys));
     int32_t *same;
-    if (!keys)
+    struct rw_limit_checks *limits = rw_arena_alloc(arena, sizeof(*limits));
+    if (!keys || !limits || rw_limit_checks_init(limits, meta, policy, arena))
         return RW_E_NOMEM;
     for (int32_t i = 0; i < n; i++) {
+        rows[i].meta = meta;
+        rows[i].limits = limits;
         keys[i] = key_of(rows[i].type, rows[i].name, arena);
         if (keys[i].n < 0)
             return RW_E_NOMEM;
@@ -389,7 +405,7 @@ int rw_decide_alter_configs(const struct rw_meta *meta, const struct rw_meta_pol
                 !refuse_null(&rows[i], in->resources[i].configs[c].name, list->arena))
                 return RW_E_NOMEM;
     }
-    int rc = find_all(meta, rows, n, list->arena);
+    int rc = find_all(meta, policy, rows, n, list->arena);
     for (int32_t i = 0; i < n && rc == RW_OK; i++)
         if (!*rows[i].error)
             rc = replace(&rows[i], policy, &in->resources[i], in->validate_only, list);
@@ -477,7 +493,8 @@ static int change_own_key(const struct rw_meta *meta, const struct row *asked,
                           struct rw_meta_records *list)
 {
     const struct rw_meta_topic *t = rw_meta_topic_by_id(meta, own->topic_id);
-    struct row row = {.error = asked->error, .message = asked->message};
+    struct row row = {
+        .error = asked->error, .message = asked->message, .meta = meta, .limits = asked->limits};
     struct settings s;
     struct rw_str why = RW_STR_NULL;
     if (own->group.n < 0 && !t) /* it went with its topic */
@@ -560,7 +577,7 @@ int rw_decide_incremental_alter_configs(const struct rw_meta *meta,
                 !refuse_null(&rows[i], in->resources[i].configs[c].name, list->arena))
                 return RW_E_NOMEM;
     }
-    int rc = find_all(meta, rows, n, list->arena);
+    int rc = find_all(meta, policy, rows, n, list->arena);
     for (int32_t i = 0; i < n && rc == RW_OK; i++)
         if (!*rows[i].error)
             rc = change_all(meta, &rows[i], policy, &in->resources[i], in->validate_only, list);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "meta/brokers.h"
 #include "meta/guards.h"
+#include "meta/limit_checks.h"
 #include "meta/replication.h"
 #include "meta/reserved.h"
 #include "meta/schemas.h"
@@ -246,10 +247,22 @@ static int64_t partition_budget(const struct rw_meta *meta, const struct rw_meta
     return left < policy->request_partitions_max ? left : policy->request_partitions_max;
 }
 
+static void check_limits(struct rw_limit_checks *limits, const struct rw_meta_topic *made,
+                         topic_out *out)
+{
+    const struct rw_topic_spec spec = {out->name, out->num_partitions, out->replication_factor,
+                                       made->configs, (int32_t)made->n_configs};
+    const struct rw_str why = rw_limits_admit_topic(limits, &spec, made->has_default_isr_of_2);
+    if (!why.p)
+        return;
+    refuse(out, RW_KERR_POLICY_VIOLATION, why.p);
+    out->n_configs = 0;
+}
+
 static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                         const struct rw_create_topics_request *in, int32_t i, bool twice,
                         topic_out *out, int64_t *budget, struct rw_placer *placer,
-                        struct rw_meta_records *list)
+                        struct rw_limit_checks *limits, struct rw_meta_records *list)
 {
     const topic_in *t = &in->topics[i];
     out->name = t->name;
@@ -287,6 +300,8 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
         return RW_E_NOMEM;
     int rc = take_configs(meta, policy, t, out, &made, list);
     if (rc == RW_OK && out->error_code == 0)
+        check_limits(limits, &made, out);
+    if (rc == RW_OK && out->error_code == 0)
         rc = add_partitions(meta, policy, placer, by_index, out, &made, list);
     if (out->error_code || in->validate_only)
         list->n = mark;
@@ -323,14 +338,16 @@ int rw_decide_create_topics(const struct rw_meta *meta, const struct rw_meta_pol
         return RW_E_NOMEM;
     int64_t budget = partition_budget(meta, policy);
     struct rw_placer placer;
-    if (rw_placer_init(&placer, meta, policy, list->arena))
+    struct rw_limit_checks limits;
+    if (rw_placer_init(&placer, meta, policy, list->arena) ||
+        rw_limit_checks_init(&limits, meta, policy, list->arena))
         return RW_E_NOMEM;
     for (out->n_topics = 0; out->n_topics < in->n_topics; out->n_topics++) {
         topic_out *t = &out->topics[out->n_topics];
         rw_create_topics_response_topic_init(t);
         t->error_message = RW_STR_NULL;
         int rc = create_topic(meta, policy, in, out->n_topics, same[out->n_topics] >= 0, t, &budget,
-                              &placer, list);
+                              &placer, &limits, list);
         if (rc)
             return rc;
         if (t->error_code) {
@@ -431,7 +448,9 @@ int rw_decide_create_partitions(const struct rw_meta *meta, const struct rw_meta
         return RW_E_NOMEM;
     int64_t budget = partition_budget(meta, policy);
     struct rw_placer placer;
-    if (rw_placer_init(&placer, meta, policy, list->arena))
+    struct rw_limit_checks limits;
+    if (rw_placer_init(&placer, meta, policy, list->arena) ||
+        rw_limit_checks_init(&limits, meta, policy, list->arena))
         return RW_E_NOMEM;
     for (int32_t i = 0; i < in->n_topics; i++) {
         grow_out *r = &out->results[out->n_results++];
@@ -444,7 +463,13 @@ int rw_decide_create_partitions(const struct rw_meta *meta, const struct rw_meta
         if (r->error_code ||
             !check_grow(meta, policy, &placer, t, &in->topics[i], r, budget, list->arena))
             continue;
-        budget -= in->topics[i].count - t->n_partitions;
+        const int32_t added = in->topics[i].count - t->n_partitions;
+        const struct rw_str why = rw_limits_admit_partitions(&limits, t, added);
+        if (why.p) {
+            refuse_grow(r, RW_KERR_POLICY_VIOLATION, why.p);
+            continue;
+        }
+        budget -= added;
         if (in->validate_only)
             continue;
         int rc = grow_topic(meta, policy, &placer, t, &in->topics[i], list);

@@ -4,6 +4,7 @@
  * set, or at once when there is nothing to copy.
  */
 #include "meta/decide_private.h"
+#include "meta/limit_checks.h"
 #include "meta/once.h"
 #include "meta/plan.h"
 #include "meta/replication.h"
@@ -17,6 +18,7 @@ struct asked {
     const struct rw_meta_policy *policy;
     bool may_change_factor;
     struct rw_map seen;
+    struct rw_limit_checks limits;
     struct rw_meta_records *list;
 };
 
@@ -107,6 +109,14 @@ static int reassign(struct asked *a, const struct rw_meta_topic *t, const partit
         plan_move(&p, in, a->may_change_factor, out);
     if (out->error_code)
         return RW_OK;
+    const struct rw_str why =
+        in->n_replicas < 0
+            ? RW_STR_NULL /* to cancel restores what was allowed before */
+            : rw_limits_replicas_problem(&a->limits, t, in->partition_index, in->n_replicas);
+    if (why.p) {
+        refuse(out, RW_KERR_POLICY_VIOLATION, why.p);
+        return RW_OK;
+    }
     int rc = rw_name_once(&a->seen, t, in->partition_index);
     if (rc != RW_E_EXISTS)
         return rc ? rc : rw_plan_finish(&p, a->list);
@@ -163,7 +173,8 @@ int rw_decide_reassign(const struct rw_meta *meta, const struct rw_meta_policy *
     out->allow_replication_factor_change = in->allow_replication_factor_change;
     out->error_message = RW_STR_NULL;
     out->responses = rw_meta_rows(list, in->n_topics, sizeof(*out->responses));
-    int rc = out->responses ? RW_OK : RW_E_NOMEM;
+    int rc =
+        out->responses ? rw_limit_checks_init(&a.limits, meta, policy, list->arena) : RW_E_NOMEM;
     for (int32_t i = 0; rc == RW_OK && i < in->n_topics; i++)
         rc = reassign_topic(&a, &in->topics[i], &out->responses[out->n_responses++]);
     rw_map_deinit(&a.seen);

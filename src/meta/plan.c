@@ -11,8 +11,6 @@
 #include "meta/recovery.h"
 #include "meta/replication.h"
 
-#define IN_SYNC_MIN "min.insync.replicas"
-
 void rw_ids_set(struct rw_ids *to, const int32_t *ids, int32_t n)
 {
     for (to->n = 0; to->n < n && to->n < RW_REPLICAS_MAX; to->n++)
@@ -114,24 +112,6 @@ bool rw_plan_has_reports(const struct rw_plan *p)
     return rw_meta_level(p->meta) >= RW_LEVEL_TRUST && p->policy->reports;
 }
 
-/* What that broker goes by: a value that was set for it, or for all, or the one of its file, or the
- * topic's default. */
-static int64_t default_in_sync_min(const struct rw_plan *p, int32_t id)
-{
-    const struct rw_meta_broker_configs *set[] = {
-        rw_meta_broker_configs(p->meta, id), rw_meta_broker_configs(p->meta, RW_META_ALL_BROKERS)};
-    const struct rw_meta_broker *b = rw_meta_broker(p->meta, id);
-    int64_t least;
-    for (size_t i = 0; i < RW_COUNT(set); i++)
-        if (set[i] &&
-            rw_units_parse_int(value_in(set[i]->configs, set[i]->n_configs, IN_SYNC_MIN), &least))
-            return least;
-    least = b ? rw_meta_highest_level(b, RW_IN_SYNC_MIN_FEATURE) : -1;
-    if (least == 0)
-        return rw_topic_default_min_isr(p->topic);
-    return least > 0 ? least : p->policy->in_sync_min;
-}
-
 /* As rw_part_in_sync_min() at the leader; without one, the highest that a replica would have.
  * A leader that goes by another number does no harm: it commits nothing
  * while there are candidates outside of its in-sync set. */
@@ -139,10 +119,12 @@ static int32_t in_sync_min(const struct rw_plan *p)
 {
     const int32_t replicas = p->replicas.n - p->adding.n;
     int64_t least = 1;
-    const bool is_own = rw_units_parse_int(setting_of(p, IN_SYNC_MIN), &least);
+    const bool is_own = rw_units_parse_int(setting_of(p, RW_MIN_ISR_KEY), &least);
     for (int32_t i = 0; i < p->replicas.n && !is_own; i++) {
         const int32_t id = p->replicas.id[i];
-        const int64_t its = p->leader < 0 || p->leader == id ? default_in_sync_min(p, id) : 1;
+        const int64_t its = p->leader < 0 || p->leader == id
+                                ? rw_inherited_min_isr(p->meta, p->policy, p->topic, id)
+                                : 1;
         least = its > least ? its : least;
     }
     return least < replicas ? (int32_t)least : replicas;

@@ -2,8 +2,29 @@
 #include "meta/replication.h"
 
 #include "base/order.h"
+#include "base/units.h"
+#include "meta/brokers.h"
 #include "meta/image_private.h"
 #include "meta/levels.h"
+#include "meta/restoring.h"
+
+int64_t rw_inherited_min_isr(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                             const struct rw_meta_topic *t, int32_t broker_id)
+{
+    const struct rw_meta_broker_configs *set[] = {
+        rw_meta_broker_configs(meta, broker_id), rw_meta_broker_configs(meta, RW_META_ALL_BROKERS)};
+    const struct rw_meta_broker *b = rw_meta_broker(meta, broker_id);
+    int64_t least;
+    for (size_t i = 0; i < sizeof(set) / sizeof(set[0]); i++)
+        if (set[i] && rw_units_parse_int(rw_own_value(set[i]->configs, set[i]->n_configs,
+                                                      RW_STR_LIT(RW_MIN_ISR_KEY)),
+                                         &least))
+            return least;
+    least = b ? rw_meta_highest_level(b, RW_IN_SYNC_MIN_FEATURE) : -1;
+    if (least == 0)
+        return rw_topic_default_min_isr(t);
+    return least > 0 ? least : policy->in_sync_min;
+}
 
 /* Until a voter has registered in some role, it is assumed to have this controller's. */
 static bool is_coming(const struct rw_meta *meta, const struct rw_meta_policy *policy, int32_t id,

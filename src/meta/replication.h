@@ -10,6 +10,7 @@
 
 #include "meta/decide.h"
 
+#define RW_MIN_ISR_KEY "min.insync.replicas"
 /* A topic's `has_default_isr_of_2`, as if it were one of its keys. */
 #define RW_DEFAULT_MIN_ISR_KEY "rollway.default.min.insync.replicas"
 /* A controller registers it if its process is a broker too. */
@@ -25,6 +26,11 @@ static inline int32_t rw_topic_default_min_isr(const struct rw_meta_topic *t)
 {
     return t->has_default_isr_of_2 ? 2 : 1;
 }
+
+/* What a broker goes by for a topic without its own setting: a value that was set for that broker,
+ * or for all, or the one of its file, or the topic's default. */
+int64_t rw_inherited_min_isr(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                             const struct rw_meta_topic *t, int32_t broker_id);
 
 /* The policy's default, but at most the number of brokers. One that is down counts, and so does a
  * voter that is about to register as a broker. */

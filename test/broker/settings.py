@@ -87,7 +87,10 @@ def _():
     hidden = {"rollway.pressure.retention.ms": "3600000", "rollway.search": "off",
               "message.format.version": "2.8"}
     name, _ = topic(retention_ms="1000", **hidden)
-    assert not hidden.keys() & describe(OF_TOPIC, name)[1].keys()
+    told = describe(OF_TOPIC, name)[1]
+    same({"rollway.pressure.retention.ms": ("3600000", True), "rollway.search": ("off", True)},
+         {key: (c["value"], c["read_only"]) for key, c in told.items()
+          if key in hidden or key.startswith("rollway.")}, "values, and marks for MirrorMaker")
     configs = [{"name": "rollway.search", "value": "on"}]
     asked = {"resource_type": OF_TOPIC, "resource_name": name, "configs": configs}
     same(0, broker.ask("AlterConfigs", 2, resources=[asked])["responses"][0]["error_code"])

@@ -123,6 +123,8 @@ METHODS = {
     "DeleteAcl": ("alter C", {}),
     "ListQuotas": ("describe-configs C", {}),
     "SetQuota": ("alter-configs C", {}),
+    "ListLimits": ("describe-configs C", {}),
+    "SetLimits": ("alter-configs C", {}),
     "GetQuorum": ("describe C", {}),
     "GetNode": ("describe C", {"node": 1}),
     "GetNodeSettings": ("describe-configs C", {"node": 1}),

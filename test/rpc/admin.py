@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """AdminService, on one broker."""
 
+import os
 import time
 
 from grpc_broker import GrpcBroker
-from kit import main, same, scenario
+from kit import main, same, scenario, until
 from kit.calls import fails
 from kit.group_requests import assignment, commit, join, subscription, sync
 
@@ -117,6 +118,25 @@ def _():
         fails("INVALID_ARGUMENT", "entity is missing", c.SetQuota)
         c.SetQuota(entity=ann, unset=["request_percentage"])
         same([], list(c.ListQuotas().quotas))
+
+
+@scenario("limits of a prefix are set, reject writes, and are removed")
+def _():
+    with GrpcBroker() as b:
+        c = b.rpc
+        c.SetLimits(prefix="a.*", limits={"partitions": "2", "bytes": "1kB"})
+        fails("FAILED_PRECONDITION", "at most 2", c.CreateTopic, topic="a.t", partitions=3)
+        c.CreateTopic(topic="a.t", partitions=2)
+        c.write("a.t", os.urandom(1000))
+        until(lambda: c.ListLimits().prefixes[0].full, "the prefix is not full")
+        (row,) = c.ListLimits().prefixes
+        same(("a.*", {"partitions": "2", "bytes": "1000"}, 2),
+             (row.prefix, dict(row.limits), row.partitions))
+        fails("UNAVAILABLE", "limit on stored bytes", lambda: c.write("a.t", b"more"))
+        fails("INVALID_ARGUMENT", "must end with *", c.SetLimits, prefix="a")
+        fails("INVALID_ARGUMENT", "unknown limit", c.SetLimits, prefix="a*", limits={"x": "1"})
+        c.SetLimits(prefix="a.*")
+        same([], list(c.ListLimits().prefixes))
 
 
 @scenario("groups are listed with their lag, reset and deleted")

@@ -25,8 +25,8 @@ typedef struct rw_describe_configs_response_resource resource_out;
 typedef struct rw_describe_configs_response_config config_out;
 typedef struct rw_describe_configs_response_synonym synonym_out;
 
-/* Null and none at all both ask for everything, as in Kafka. Keys that Kafka 4 does not know must
- * be named: with them a copy of a topic's configuration would be refused there. */
+/* Null and none at all both ask for everything, as in Kafka. For keys that Kafka 4 does not know,
+ * see config/hidden.h. */
 static bool is_asked(const struct rw_describe_configs_request_resource *in, const char *name,
                      unsigned flags)
 {
@@ -203,7 +203,8 @@ static bool add_foreign_configs(struct rw_request *req,
         config_out *c = &out->configs[out->n_configs++];
         rw_describe_configs_response_config_init(c);
         c->name = rw_str(name);
-        c->is_sensitive = !key || key->type == RW_CONFIG_PASSWORD;
+        c->is_sensitive = rw_config_may_be_secret(c->name);
+        c->read_only = rw_config_is_returned_read_only(RW_RESOURCE_BROKER, c->name);
         c->value = c->is_sensitive ? RW_STR_NULL : rw_str(value);
         c->config_type = key ? (int8_t)key->type : 0;
         c->config_source = set->id == RW_META_ALL_BROKERS ? RW_SOURCE_DYNAMIC_DEFAULT_BROKER
@@ -275,9 +276,10 @@ static bool is_shown(const struct rw_describe_configs_request_resource *in,
         return false;
     for (size_t i = 0; key->flags & RW_CONFIG_UNLISTED && i < own->n_configs; i++)
         is_set |= rw_str_is(own->configs[i].name, key->name);
-    return is_asked(
-        in, key->name,
-        is_set && !rw_config_is_hidden(in->resource_type, rw_str(key->name)) ? 0 : key->flags);
+    const bool is_listed =
+        is_set && (!rw_config_is_hidden(in->resource_type, rw_str(key->name)) ||
+                   rw_config_is_returned_read_only(in->resource_type, rw_str(key->name)));
+    return is_asked(in, key->name, is_listed ? 0 : key->flags);
 }
 
 static bool add_scoped_configs(struct rw_request *req,
@@ -299,6 +301,8 @@ static bool add_scoped_configs(struct rw_request *req,
         rw_describe_configs_response_config_init(c);
         if (!add_scoped_config(req, &keys[i], own, c))
             return false;
+        c->read_only = in->n_configuration_keys <= 0 && keys[i].flags & RW_CONFIG_UNLISTED &&
+                       rw_config_is_returned_read_only(in->resource_type, c->name);
     }
     return true;
 }

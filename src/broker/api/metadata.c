@@ -130,16 +130,28 @@ static struct rw_api_topic find_permitted(const struct rw_request *req,
     return (struct rw_api_topic){.error = RW_KERR_TOPIC_AUTHORIZATION_FAILED};
 }
 
+/* Whether the automatic creation of this topic has broken a limit. The topics that were to be
+ * created are in the order of the request, so *at only moves forward. */
+static bool broke_limit(const struct rw_request *req, struct rw_str name, int32_t *at)
+{
+    const struct rw_create_topics_response *created = req->state;
+    if (!created || *at >= created->n_topics || !rw_str_eq(created->topics[*at].name, name))
+        return false;
+    return created->topics[(*at)++].error_code == RW_KERR_POLICY_VIOLATION;
+}
+
 static bool add_asked(struct rw_request *req, struct rw_metadata_response *out)
 {
     const struct rw_metadata_request *in = req->in;
     out->topics = rw_api_array(req, in->n_topics, sizeof(*out->topics));
     if (!out->topics)
         return false;
-    for (int32_t i = 0; i < in->n_topics; i++) {
+    for (int32_t i = 0, created = 0; i < in->n_topics; i++) {
         const struct rw_metadata_request_topic *asked = &in->topics[i];
         topic_out *t = &out->topics[out->n_topics++];
         struct rw_api_topic found = find_permitted(req, asked);
+        if (broke_limit(req, asked->name, &created))
+            found.error = RW_KERR_POLICY_VIOLATION;
         if (found.meta) {
             if (!describe_topic(req, found.meta, t))
                 return false;

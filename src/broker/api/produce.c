@@ -35,6 +35,7 @@
 #include "broker/registry/masked_keys.h"
 #include "broker/registry/validation.h"
 #include "broker/route/masks.h"
+#include "broker/route/prefix_usage.h"
 #include "base/order.h"
 
 #define TIMEOUT_MIN_MS      500
@@ -548,6 +549,11 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
     }
     if ((item->base.error = item->refusal))
         return true;
+    if (rw_topic_is_over_byte_limit(owner, item->base.topic_id)) {
+        item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
+        item->why = RW_PREFIX_IS_FULL;
+        return true;
+    }
     if (item->is_restored) {
         item->base.error =
             item->why ? RW_KERR_INVALID_RECORD : rw_produce_admit_restored(p, &item->why);

@@ -7,6 +7,7 @@
 #include "broker/api/api.h"
 #include "broker/api/voters.h"
 #include "broker/authorization/rights.h"
+#include "broker/controller_link/limits.h"
 
 struct forwarding {
     struct rw_link_request ask;
@@ -57,6 +58,12 @@ void rw_handle_elect_leaders(struct rw_request *req)
 void rw_handle_alter_partition_reassignments(struct rw_request *req)
 {
     const struct rw_alter_partition_reassignments_request *in = req->in;
+    const struct rw_str why = rw_link_reassignment_problem(req->shard, in, &req->arena);
+    if (why.p) {
+        rw_answer_with_error(req, RW_KERR_POLICY_VIOLATION, why);
+        rw_request_done(req);
+        return;
+    }
     /* Kafka 4.0 knows only version 0, which can say all but this. */
     rw_api_forward_as(req, in->allow_replication_factor_change ? 0 : 1, in->timeout_ms,
                       rw_api_end_whole);

@@ -77,6 +77,8 @@ static void create_with_defaults(struct rw_request *req, const struct rw_str *na
         return;
     }
     rw_create_topics_response_init(out);
+    if (!unlimited)
+        req->state = out; /* for the reasons of rejections */
     creation_submit(req, (struct creation){.topics = {.in = in, .out = out, .unlimited = unlimited},
                                            .then = then});
 }

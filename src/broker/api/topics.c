@@ -5,6 +5,7 @@
 #include "broker/api/api.h"
 #include "broker/authorization/registry_topic.h"
 #include "broker/controller_link/creation.h"
+#include "broker/controller_link/limits.h"
 #include "broker/controller_link/own_keys.h"
 #include "meta/replication.h"
 
@@ -255,7 +256,11 @@ static void create_partitions_answer(struct rw_request *req, int code)
 void rw_handle_create_partitions(struct rw_request *req)
 {
     const struct rw_create_partitions_request *in = req->in;
-    if (!rw_spare_registry_topic(req))
+    const struct rw_api_failure limit = {RW_KERR_POLICY_VIOLATION,
+                                         rw_link_growth_problem(req->shard, in, &req->arena)};
+    if (limit.why.p)
+        rw_api_answer(req, fail_grow(req, limit));
+    else if (!rw_spare_registry_topic(req))
         rw_request_done(req);
     else if (!in->validate_only && !rw_api_config(req)->is_clustered &&
              rw_partitions_disk_full(req->shard))

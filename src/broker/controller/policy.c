@@ -86,7 +86,6 @@ int rw_controller_configure(struct rw_controller *c)
         .has_authorizer = b->access.has_authorizer,
         .delete_enabled = b->delete_topics,
         .unclean_by_default = strcmp(value_of(c, "unclean.leader.election.enable"), "true") == 0,
-        .in_sync_min = (int32_t)strtol(value_of(c, "min.insync.replicas"), NULL, 10),
         .reports = &c->reports,
         .sessions = &c->sessions,
         .node_id = b->node_id,
@@ -101,5 +100,6 @@ int rw_controller_configure(struct rw_controller *c)
         .is_hidden = rw_config_is_hidden,
         .is_list = is_list,
     };
+    rw_rules_topic_defaults(settings_of(c), &c->policy);
     return rc;
 }

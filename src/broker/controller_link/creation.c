@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include "admin/recreated.h"
 #include "broker/audit/audit.h"
+#include "broker/controller_link/limits.h"
 #include "config/by_name.h"
 #include "config/rules.h"
 #include "meta/deleted.h"
@@ -235,6 +236,24 @@ static void refused_here(struct rw_shard *s, struct rw_msg *m)
     creation_finish(c, c->code);
 }
 
+/* True: the response is complete, or c->code says that there is no memory for it. */
+static bool reject_for_limits(struct rw_creation *c)
+{
+    const struct rw_str why = rw_link_creation_problem(c->shard, &c->sent, c->arena);
+    if (!why.p)
+        return false;
+    c->out->topics = rw_arena_array(c->arena, (size_t)c->in->n_topics + 1, sizeof(topic_out));
+    c->out->n_topics = c->out->topics ? c->in->n_topics : 0;
+    for (int32_t i = 0; i < c->out->n_topics; i++) {
+        rw_create_topics_response_topic_init(&c->out->topics[i]);
+        c->out->topics[i].name = c->in->topics[i].name;
+        c->out->topics[i].error_code = RW_KERR_POLICY_VIOLATION;
+        c->out->topics[i].error_message = why;
+    }
+    c->code = c->out->topics ? RW_OK : RW_E_NOMEM;
+    return true;
+}
+
 static void ask_controller(struct rw_creation *c, void (*done)(struct rw_node_request *a))
 {
     const int32_t timeout_ms = c->automatic ? AUTOMATIC_MS : c->in->timeout_ms;
@@ -243,7 +262,7 @@ static void ask_controller(struct rw_creation *c, void (*done)(struct rw_node_re
                                                rw_link_patience_us(timeout_ms), .done = done},
                                       .catches_up = true,
                                       .msg.run = refused_here};
-    if (c->code)
+    if (c->code || reject_for_limits(c))
         rw_shard_send(c->shard, &c->ask.msg);
     else
         rw_link_ask(c->shard, &c->ask);

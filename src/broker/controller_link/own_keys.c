@@ -43,14 +43,15 @@ static bool is_list(void *shard, enum rw_meta_setting kind, struct rw_str name,
 int rw_settings_try(struct rw_shard *s, const struct rw_incremental_alter_configs_request *in,
                     struct rw_arena *arena, struct rw_incremental_alter_configs_response *ret_out)
 {
-    const struct rw_meta_policy policy = {.is_a_guess = true,
-                                          .arg = s,
-                                          .check_value = check_value,
-                                          .check_all = check_all,
-                                          .is_list = is_list};
+    struct rw_meta_policy policy = {.is_a_guess = true,
+                                    .arg = s,
+                                    .check_value = check_value,
+                                    .check_all = check_all,
+                                    .is_list = is_list};
     struct rw_incremental_alter_configs_request dry = *in;
     struct rw_meta_records none = {.arena = arena};
     dry.validate_only = true;
+    rw_rules_topic_defaults(s->config, &policy);
     return rw_decide_incremental_alter_configs(&s->view->meta, &policy, &dry, ret_out, &none);
 }
 

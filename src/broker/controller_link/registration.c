@@ -8,6 +8,7 @@
 #include "broker/controller_link/uplink.h"
 #include "broker/partition/store.h"
 #include "meta/masking.h"
+#include "meta/prefix_limits.h"
 #include "meta/alerts.h"
 #include "meta/balancer.h"
 #include "meta/brokers.h"
@@ -59,7 +60,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 7];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 8];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -91,6 +92,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_MASK_FEATURE), 0, 1};
     r->features[r->n_features++] =
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_SCHEMAS_FEATURE), 0, 1};
+    r->features[r->n_features++] =
+        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_LIMITS_FEATURE), 0, 1};
     if (store->ignores_case)
         r->features[r->n_features++] =
             (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_CASELESS_FEATURE), 0, 1};

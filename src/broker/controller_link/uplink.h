@@ -101,7 +101,7 @@ struct rw_uplink {
         int64_t asked_us, took_us; /* of the last heartbeat */
         bool has_started, has_failed;
         bool is_asking, is_hurried;
-        bool knows_maintenance; /* the controller that has answered last */
+        _Atomic bool knows_maintenance; /* the last controller to answer; any shard reads it */
         int32_t n_unreached, unreached[RW_UNREACHED_MAX];
         struct rw_timer timer, leaving;
         struct rw_arena arena;

@@ -4,6 +4,7 @@
 #include "broker/controller_link/link.h"
 #include "broker/metrics/metrics_private.h"
 #include "broker/partition/partitions.h"
+#include "broker/route/prefix_usage.h"
 #include "health/replicas.h"
 
 static int add_row(const struct rw_partition *p, const struct rw_meta_partition *m,
@@ -43,12 +44,27 @@ static void count_leader(const struct rw_partition *p, const struct rw_meta_part
     }
 }
 
+static int measure_prefixes(const struct rw_shard *zero, struct rw_metrics *sum)
+{
+    struct rw_limit_set set;
+    if (rw_prefix_usage_of(zero, &sum->names, &set))
+        return RW_E_NOMEM;
+    sum->prefixes = rw_arena_array(&sum->names, set.n + 1, sizeof(*sum->prefixes));
+    for (size_t i = 0; sum->prefixes && i < set.n; i++) {
+        const struct rw_prefix_limits *p = &set.at[i];
+        sum->prefixes[sum->n_prefixes++] =
+            (struct rw_prefix_row){rw_limits_pattern(p).p, p->partitions,
+                                   p->of[RW_LIMIT_PARTITIONS], p->bytes, p->of[RW_LIMIT_BYTES]};
+    }
+    return sum->prefixes ? RW_OK : RW_E_NOMEM;
+}
+
 static int measure_cluster(struct rw_shard *zero, struct rw_metrics *sum)
 {
     const struct rw_meta *meta = &zero->view->meta;
     const struct rw_broker_config *c = rw_config_broker(zero->config);
     const struct rw_meta_topic *t;
-    int rc = RW_OK;
+    int rc = measure_prefixes(zero, sum);
     rw_metric_set(sum, RW_METRIC_CLUSTER_TOPICS, (int64_t)meta->by_name.n);
     rw_metric_set(sum, RW_METRIC_CLUSTER_PARTITIONS, (int64_t)meta->n_partitions);
     rw_metric_set(sum, RW_METRIC_IS_CONTROLLER, rw_controller_is_active(zero));

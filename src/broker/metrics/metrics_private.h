@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "broker/metrics/groups.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/prefixes.h"
 #include "broker/metrics/table.h"
 #include "broker/metrics/traffic.h"
 
@@ -44,6 +45,8 @@ struct rw_metrics {
     uint64_t rows_dropped;
     struct rw_broker_row *brokers;
     size_t n_brokers;
+    struct rw_prefix_row *prefixes; /* in `names` */
+    size_t n_prefixes;
     struct rw_group_rows groups;
 };
 

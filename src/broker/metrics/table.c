@@ -444,6 +444,22 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "rollway_kafka_topic_records", RW_COUNTER, RW_ABOUT_RECORDS,
         "Records appended by producers, by topic.",
         .labels = "rollway_namespace, rollway_topic"},
+    [RW_SCRAPED_PREFIX_PARTITIONS] = {
+        "rollway_prefix_partitions", RW_GAUGE, RW_ABOUT_SECURITY,
+        "Partitions of the topics with a prefix that has limits.",
+        .labels = "rollway_prefix"},
+    [RW_SCRAPED_PREFIX_PARTITIONS_MAX] = {
+        "rollway_prefix_partitions_limit", RW_GAUGE, RW_ABOUT_SECURITY,
+        "The prefix's limit on partitions.",
+        .labels = "rollway_prefix"},
+    [RW_SCRAPED_PREFIX_BYTES] = {
+        "rollway_prefix_stored_bytes", RW_GAUGE, RW_ABOUT_SECURITY,
+        "Bytes in one copy of the topics with a prefix that has a limit on bytes.",
+        .labels = "rollway_prefix"},
+    [RW_SCRAPED_PREFIX_BYTES_MAX] = {
+        "rollway_prefix_stored_bytes_limit", RW_GAUGE, RW_ABOUT_SECURITY,
+        "The prefix's limit on bytes. Writes are rejected while it is reached.",
+        .labels = "rollway_prefix"},
     [RW_SCRAPED_GROUP_MEMBERS] = {
         "rollway_kafka_consumer_group_consumers", RW_GAUGE, RW_ABOUT_GROUPS,
         "Members of the group.",

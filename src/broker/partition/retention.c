@@ -15,9 +15,12 @@
 
 #include <inttypes.h>
 #include "base/order.h"
+#include "broker/metadata/view.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
+#include "log/retention/trimmed.h"
+#include "meta/prefix_bytes.h"
 #include "log/retention/oldest.h"
 #include "log/retention/tiered.h"
 
@@ -214,10 +217,25 @@ static bool retain(struct rw_partition *p)
     return true;
 }
 
+/* A topic at its limit on bytes gets no more records, so its active segment would never fill up and
+ * go. Without memory the segment stays until a later trim or retention. */
+static int free_trimmed_under_limit(struct rw_partition *p)
+{
+    struct rw_arena arena = {0};
+    struct rw_limit_set set;
+    int deleted = 0;
+    const bool is_limited = rw_limit_set_of(&p->shard->view->meta, &arena, &set) == RW_OK &&
+                            rw_topic_has_byte_limit(&set, rw_str(p->topic));
+    rw_arena_deinit(&arena);
+    return is_limited ? rw_log_free_trimmed(p->log, &deleted) : RW_OK;
+}
+
 int rw_partition_trim(struct rw_partition *p, int64_t offset)
 {
     const uint64_t bytes = rw_partition_bytes(p);
-    const int rc = rw_log_trim(p->log, offset);
+    int rc = rw_log_trim(p->log, offset);
+    if (rc == RW_OK)
+        rc = free_trimmed_under_limit(p);
     count_deleted(p, bytes);
     const bool is_for_others = offset <= p->part.start;
     rw_shared_start_raise(p, rw_min(offset, rw_log_start(p->log)));

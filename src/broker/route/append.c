@@ -14,6 +14,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
 #include "broker/route/leader.h"
+#include "broker/route/prefix_usage.h"
 #include "broker/route/routes_private.h"
 #include "broker/route/to_leaders.h"
 #include "meta/apache.h"
@@ -131,6 +132,8 @@ static void attempt_ended(struct rw_route_append *a, int16_t error)
     a->error = error;
     if (error)
         a->why = a->code ? rw_code_text(a->code) : words_for(error);
+    if (error == RW_KERR_NOT_ENOUGH_REPLICAS && rw_topic_is_over_byte_limit(a->shard, a->topic_id))
+        a->why = RW_PREFIX_IS_FULL;
     a->done(a);
 }
 
@@ -292,6 +295,8 @@ static void attempt_window(struct rw_route_append *a)
         rw_visit_refuse(s, &a->visit, RW_KERR_UNKNOWN_TOPIC_OR_PARTITION);
     else if (leader.broker == RW_META_NO_LEADER || !s->routes)
         rw_visit_refuse(s, &a->visit, RW_KERR_NOT_LEADER_OR_FOLLOWER);
+    else if (a->first == 0 && a->attempts == 1 && rw_topic_is_over_byte_limit(s, a->topic_id))
+        rw_visit_refuse(s, &a->visit, RW_KERR_NOT_ENOUGH_REPLICAS); /* before any of it is stored */
     else if (is_idempotent(a) && !number_window(a))
         rw_producer_id_wait(s, &a->for_id);
     else if (leader.is_here)

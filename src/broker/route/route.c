@@ -244,6 +244,7 @@ void rw_routes_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
     rw_routes_cancel(s);
     rw_buf_deinit(&s->routes->spare_producers);
     rw_routes_forget_masks(s->routes);
+    rw_routes_forget_prefix_usage(s->routes);
     s->routes = NULL;
     routes->stopped = stopped;
     rw_routes_release(s, routes);

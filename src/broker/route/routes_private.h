@@ -14,12 +14,15 @@ struct rw_routes {
     int64_t next_id, ids_end;
     struct rw_id_request *id_request;
 
-    struct rw_buf spare_producers; /* append.c */
-    struct rw_marker_round *round; /* markers.c: those that leave at the end of this turn */
-    struct rw_map masks;           /* masks.c */
+    struct rw_buf spare_producers;        /* append.c */
+    struct rw_marker_round *round;        /* markers.c: those that leave at the end of this turn */
+    struct rw_map masks;                  /* masks.c */
+    struct rw_prefix_usage *prefix_usage; /* prefix_usage.c; NULL: nothing was measured */
+    struct rw_prefix_meter *prefix_meter; /* the same file's, on shard 0 */
 };
 
 void rw_routes_release(struct rw_shard *s, struct rw_routes *routes);
 void rw_routes_forget_masks(struct rw_routes *r);
+void rw_routes_forget_prefix_usage(struct rw_routes *r);
 void rw_route_end_later(struct rw_shard *s, struct rw_route_request *r, int code);
 void rw_route_ask_locally(struct rw_shard *s, struct rw_route_request *r); /* local.c */

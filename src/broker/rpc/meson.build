@@ -59,6 +59,7 @@ rpc_sources = files(
   'users.c',
   'acls.c',
   'quotas.c',
+  'limits.c',
   'access.c',
   'node.c',
   'maintenance.c',

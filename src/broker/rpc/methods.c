@@ -66,6 +66,11 @@ const struct rw_rpc_method rw_rpc_methods[] = {
      .needs = AS(DESCRIBE_CLIENT_QUOTAS)},
     {METHOD(Admin, SetQuota, set_quota, rw_rpc_set_quota), RW_RPC_CHANGES,
      .needs = AS(ALTER_CLIENT_QUOTAS)},
+    /* Limits are settings of all brokers, and need the same rights as quotas. */
+    {METHOD(Admin, ListLimits, list_limits, rw_rpc_list_limits),
+     .needs = AS(DESCRIBE_CLIENT_QUOTAS)},
+    {METHOD(Admin, SetLimits, set_limits, rw_rpc_set_limits), RW_RPC_CHANGES,
+     .needs = AS(ALTER_CLIENT_QUOTAS)},
     {METHOD(Admin, GetQuorum, get_quorum, rw_rpc_get_quorum), .needs = AS(DESCRIBE_QUORUM)},
     {METHOD(Admin, GetNode, get_node, rw_rpc_get_node), .needs = AS(DESCRIBE_LOG_DIRS)},
     {METHOD(Admin, GetNodeSettings, get_node_settings, rw_rpc_get_node_settings),

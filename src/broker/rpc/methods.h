@@ -61,6 +61,7 @@ rw_rpc_step rw_rpc_get_traffic, rw_rpc_get_group_settings, rw_rpc_list_transacti
 rw_rpc_step rw_rpc_list_users, rw_rpc_set_user, rw_rpc_delete_user, rw_rpc_list_acls,
     rw_rpc_create_acl, rw_rpc_delete_acl;
 rw_rpc_step rw_rpc_list_quotas, rw_rpc_set_quota, rw_rpc_get_access, rw_rpc_list_consoles;
+rw_rpc_step rw_rpc_list_limits, rw_rpc_set_limits;
 rw_rpc_step rw_rpc_get_node, rw_rpc_get_node_settings, rw_rpc_get_quorum, rw_rpc_elect_leaders,
     rw_rpc_move_partition, rw_rpc_cancel_move, rw_rpc_get_topic_history, rw_rpc_get_group_history;
 rw_rpc_step rw_rpc_may_stop, rw_rpc_set_maintenance;

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/murmur2.h"
 #include "broker.pb-c.h"
+#include "broker/route/prefix_usage.h"
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/door.h"
 #include "broker/rpc/encoding.h"
@@ -159,6 +160,10 @@ static void topic_created(struct rw_rpc_call *call)
                     rw_config_broker(call->shard->config)->auto_create_topics
                         ? "the broker's log says why"
                         : "auto.create.topics.enable is false");
+    else if (error == RW_KERR_POLICY_VIOLATION)
+        rw_rpc_fail_kafka(
+            call, error,
+            RW_STR_LIT("to create the topic would break a limit: the broker's log says which"));
     else
         rw_rpc_retries(call, error, RW_STR_NULL, begin_round);
 }
@@ -570,6 +575,11 @@ static void send_rest(struct rw_rpc_call *call)
         is_stored &= !part->sending;
         has_failed |= part->sending && part->outcome == FAILED;
         part->outcome = FAILED;
+    }
+    if (has_failed && r->error == RW_KERR_NOT_ENOUGH_REPLICAS &&
+        rw_topic_is_over_byte_limit(call->shard, r->topic_id)) {
+        rw_rpc_fail_kafka(call, r->error, RW_STR_LIT(RW_PREFIX_IS_FULL)); /* it may take days */
+        return;
     }
     if (has_failed) {
         rw_rpc_retries(call, r->error, RW_STR_NULL, send_batches);

@@ -36,7 +36,8 @@ Pb__Setting **rw_rpc_settings_of(struct rw_rpc_call *call, const struct rw_rpc_r
             RW_PB_SET(all[i], value, rw_rpc_text(call, c->value));
         if (protobuf_c_enum_descriptor_get_value(&pb__source__descriptor, c->config_source))
             all[i]->source = (Pb__Source)c->config_source; /* the numbers are Kafka's */
-        all[i]->read_only = c->read_only;
+        /* A topic's or group's keys are marked only for MirrorMaker's sake. */
+        all[i]->read_only = c->read_only && m->results->resource_type == RW_RESOURCE_BROKER;
         all[i]->doc = rw_rpc_text(call, c->documentation);
     }
     return all;

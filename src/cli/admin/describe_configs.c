@@ -195,6 +195,8 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
                                   r->error_message.n, "configuration");
     for (int32_t i = 1; rc == RW_OK && i < m->n_results; i++)
         join(r, &m->results[i], j != NULL, &arena);
+    for (int32_t i = 0; rc == RW_OK && type != RW_RESOURCE_BROKER && i < r->n_configs; i++)
+        r->configs[i].read_only = false; /* the mark is only for MirrorMaker's sake */
     bool found = !only;
     for (int32_t i = 0; rc == RW_OK && i < r->n_configs; i++)
         found |= only && rw_str_is(r->configs[i].name, only);
