@@ -28,7 +28,7 @@ document per line. An error with *--json* is an object with the member _error_, 
 
 All commands use the same codes: *0* success, *1* the operation failed, *2* invalid usage, *3* a broker is unreachable or the
 operation timed out, *4* not authenticated or not authorized, *5* not found, *6* already exists or conflicts with the current
-state, *7* partial failure, *8* unhealthy, *130* interrupted, *143* ended by SIGTERM. A server that shuts down cleanly on a
+state, *7* partial failure, *8* unhealthy or drifted, *130* interrupted, *143* ended by SIGTERM. A server that shuts down cleanly on a
 signal exits with 0. Every command except a server exits with 1 as soon as it runs out of memory.
 
 # ENVIRONMENT

@@ -69,6 +69,11 @@ extern const struct rw_command rw_cmd_acl_check;              /* access/cmd_acl_
 extern const struct rw_command rw_cmd_quota_list;             /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_set;              /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_remove;           /* access/cmd_quota.c */
+extern const struct rw_command rw_cmd_limit_list;             /* access/cmd_limit.c */
+extern const struct rw_command rw_cmd_limit_set;              /* access/cmd_limit.c */
+extern const struct rw_command rw_cmd_limit_remove;           /* access/cmd_limit.c */
+extern const struct rw_command rw_cmd_export;                 /* declared/cmd_export.c */
+extern const struct rw_command rw_cmd_apply;                  /* declared/cmd_apply.c */
 extern const struct rw_command rw_cmd_log_backup;             /* backup/cmd_backup.c */
 extern const struct rw_command rw_cmd_cluster_backup;         /* backup/cmd_cluster_backup.c */
 extern const struct rw_command rw_cmd_cluster_restore;        /* backup/cmd_cluster_restore.c */

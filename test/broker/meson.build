@@ -2,7 +2,7 @@
 foreach name : ['metadata', 'produce', 'fetch', 'fetch_sessions', 'topics', 'settings', 'configuration', 'admin', 'kafka_rules',
                 'groups', 'queues', 'transactions', 'journal', 'sync_policy', 'shards', 'set_aside', 'failing_disk', 'backups', 'generations', 'backup_meanwhile', 'backup_threads', 'restoring', 'restore_in_use', 'gap_markers', 'mirror', 'copy_permissions', 'inventory', 'damage', 'metadata_damage', 'storage', 'recovery', 'retention', 'compaction',
                 'many_partitions', 'many_topics', 'descriptors', 'disk_space', 'restarts_under_load', 'takeover', 'address', 'service',
-                'bucket', 'bucket_services', 'cold_reading', 'tiering', 'backlogs', 'probes', 'request_metrics']
+                'bucket', 'bucket_services', 'cold_reading', 'tiering', 'backlogs', 'probes', 'request_metrics', 'limits', 'apply']
   test('broker/' + name, python, args: [files(name + '.py'), rollway_exe], protocol: 'tap', timeout: 300)
 endforeach
 test('broker/bad_clients', python, args: [files('bad_clients.py'), rollway_exe], env: {'ROLLWAY_PATIENCE': '120'},

@@ -1,6 +1,6 @@
 # Three real brokers and a controller; see README.md. The files run with Debian's Python, which has the client library.
 foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'quorum', 'founding', 'control_plane', 'damage', 'metadata_damage', 'recovery', 'elections', 'sickness', 'health', 'fetches', 'groups',
-                'transactions', 'queues', 'shippers', 'search', 'secured', 'securing', 'rights', 'commands', 'rpc', 'scaling', 'clocks', 'may_stop', 'cold_restore', 'restoring', 'cold_recovery', 'threads', 'full_disks', 'early_deletion', 'defaults', 'tiering', 'operating', 'alerts', 'schemas', 'schemas_moving']
+                'transactions', 'queues', 'shippers', 'search', 'secured', 'securing', 'rights', 'commands', 'rpc', 'scaling', 'clocks', 'may_stop', 'cold_restore', 'restoring', 'cold_recovery', 'threads', 'full_disks', 'early_deletion', 'defaults', 'tiering', 'operating', 'alerts', 'schemas', 'schemas_moving', 'teams']
   test('cluster/' + name, find_program(name + '.py'), args: [rollway_exe, '--quick'], protocol: 'tap', timeout: 300, priority: 2)
 endforeach
 test('cluster/compose', find_program('compose.py'), args: [rollway_exe], protocol: 'tap', suite: 'plain', timeout: 300)
@@ -23,6 +23,8 @@ test('cluster/recovery, Kafka\'s controller', find_program('recovery.py'), args:
 test('cluster/sickness, Kafka\'s controller', find_program('sickness.py'), args: [rollway_exe, 'cannot send', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 test('cluster/schemas, Kafka\'s controller', find_program('schemas.py'), args: [rollway_exe, 'validation', '--controller', 'kafka'],
+  protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
+test('cluster/teams, Kafka\'s controller', find_program('teams.py'), args: [rollway_exe, 'limits hold', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 test('cluster/from_kafka', find_program('from_kafka.py'), args: [rollway_exe, 'Kafka 2.1'], protocol: 'tap', suite: ['plain', 'long'], timeout: 900)
 # A library is preloaded into these nodes, which sanitizers do not allow.

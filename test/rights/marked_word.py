@@ -101,6 +101,11 @@ acl remove tool all --deny --topic staff.*
 quota list
 quota set user=nobody producer_byte_rate=1MB
 quota remove user=nobody
+limit set nobody.* partitions=1
+limit list
+limit remove nobody.*
+export
+apply --check topics.yaml
 cluster info
 cluster health
 cluster health --json
@@ -227,6 +232,7 @@ def try_commands(b):
         os.mkdir(here(user))
         write_file(here(user + "/rules.yaml"), group("all", *RULES))
         write_file(here(user + "/schema.avsc"), record("a")["schema"])
+        write_file(here(user + "/topics.yaml"), "topics: [{name: staff.logs}]\nalerts: []")
         write_file(here(user + "/schemas.json"), json.dumps(
             {"subject": "mine-value", "version": 1, "id": 1, **record("a")}))
         write_file(here(user + "/login"), "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"

@@ -6,7 +6,9 @@
 #include "base/assert.h"
 #include "base/out_of_memory.h"
 
-static struct rw_acl resource_named(int8_t resource, struct rw_str name, bool has_patterns)
+#define OP(name) (1u << RW_OP_##name)
+
+struct rw_acl rw_cli_acl_resource(int8_t resource, struct rw_str name, bool has_patterns)
 {
     const bool is_prefix = has_patterns && name.n > 1 && name.p[name.n - 1] == '*';
     return (struct rw_acl){.resource = resource,
@@ -26,13 +28,14 @@ int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_pa
     for (size_t k = 0; k < RW_COUNT(kinds); k++) {
         const char *option = rw_acl_resource_name(kinds[k]);
         for (int i = 0; i < rw_cli_count(cli, option); i++) {
-            all[n] = resource_named(kinds[k], rw_str(rw_cli_list(cli, option, i)), has_patterns);
+            all[n] =
+                rw_cli_acl_resource(kinds[k], rw_str(rw_cli_list(cli, option, i)), has_patterns);
             if (all[n++].name.n == 0)
                 return rw_cli_usage(cli, "--%s needs a name; '*' matches all names", option);
         }
     }
     if (rw_cli_has(cli, "cluster"))
-        all[n++] = resource_named(RW_ON_CLUSTER, RW_CLUSTER_NAME, false);
+        all[n++] = rw_cli_acl_resource(RW_ON_CLUSTER, RW_CLUSTER_NAME, false);
     *ret_resources = all;
     *ret_n = n;
     return RW_EXIT_OK;
@@ -48,13 +51,28 @@ int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_opera
 {
     const int operation = rw_acl_operation_named(name);
     if (!operation)
-        return rw_cli_usage(
-            cli,
-            "unknown operation '%s': the operations are read, write, create, delete, alter, "
-            "describe, describe-configs, alter-configs, cluster-action, idempotent-write and all",
-            name);
+        return rw_cli_usage(cli, RW_UNKNOWN_OPERATION, name);
     *ret_operation = (int8_t)operation;
     return RW_EXIT_OK;
+}
+
+bool rw_cli_acl_operations(const char *name, int8_t resource, uint32_t *ret_bits)
+{
+    const int operation = rw_acl_operation_named(name);
+    if (strcmp(name, "producer") == 0)
+        *ret_bits = resource == RW_ON_TOPIC              ? OP(WRITE) | OP(DESCRIBE) | OP(CREATE)
+                    : resource == RW_ON_TRANSACTIONAL_ID ? OP(WRITE) | OP(DESCRIBE)
+                                                         : 0;
+    else if (strcmp(name, "consumer") == 0)
+        *ret_bits = resource == RW_ON_TOPIC   ? OP(READ) | OP(DESCRIBE)
+                    : resource == RW_ON_GROUP ? OP(READ)
+                                              : 0;
+    else if (operation)
+        *ret_bits =
+            1u << operation & (rw_acl_operations_of((enum rw_acl_resource)resource) | OP(ALL));
+    else
+        return false;
+    return true;
 }
 
 static void add_described(struct rw_acls *set, const struct rw_describe_acls_response_resource *r)
@@ -71,18 +89,24 @@ static void add_described(struct rw_acls *set, const struct rw_describe_acls_res
     }
 }
 
-int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
-                      const struct rw_acl *filter, struct rw_acls *set)
+int rw_cli_acls_ask(struct rw_admin *admin, struct rw_arena *arena, const struct rw_acl *filter,
+                    struct rw_acls *set)
 {
     void *response;
-    const int rc = rw_admin_demand(&client->admin, RW_ANY_NODE,
-                                   rw_build_describe_acls(arena, filter), "the ACLs", &response);
+    const int rc = rw_admin_demand(admin, RW_ANY_NODE, rw_build_describe_acls(arena, filter),
+                                   "the ACLs", &response);
     if (rc)
-        return rw_cli_client_fail(client, rc);
+        return rc;
     const struct rw_describe_acls_response *m = response;
     for (int32_t i = 0; i < m->n_resources; i++)
         add_described(set, &m->resources[i]);
-    return RW_EXIT_OK;
+    return RW_OK;
+}
+
+int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
+                      const struct rw_acl *filter, struct rw_acls *set)
+{
+    return rw_cli_client_status(client, rw_cli_acls_ask(&client->admin, arena, filter, set));
 }
 
 void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl)

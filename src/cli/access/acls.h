@@ -13,6 +13,8 @@
     {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL}
 /* clang-format on */
 
+/* An ACL with only its resource set. */
+struct rw_acl rw_cli_acl_resource(int8_t resource, struct rw_str name, bool has_patterns);
 /* The resources that the options name, as ACLs with nothing else set; in the arena. With
  * `has_patterns`, a '*' at the end of a name makes it a prefix. */
 int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
@@ -21,9 +23,18 @@ int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_pa
 struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user);
 /* The operation of that name; else a usage error. */
 int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_operation);
+/* The operations of that name that the resource has, as bits. "producer" and "consumer" are what
+ * kafka-acls gives by these names. False: the name is unknown. */
+bool rw_cli_acl_operations(const char *name, int8_t resource, uint32_t *ret_bits);
+#define RW_UNKNOWN_OPERATION                                                                       \
+    "unknown operation '%s': the operations are read, write, create, delete, alter, "              \
+    "describe, describe-configs, alter-configs, cluster-action, idempotent-write and all"
 
 /* Adds the cluster's ACLs that pass the filter to `set`. */
 int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
                       const struct rw_acl *filter, struct rw_acls *set);
+/* The same, but it prints nothing and returns a result code. */
+RW_MUST int rw_cli_acls_ask(struct rw_admin *admin, struct rw_arena *arena,
+                            const struct rw_acl *filter, struct rw_acls *set);
 /* Says on stderr why an ACL is unlikely to do what was meant, if so. */
 void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl);

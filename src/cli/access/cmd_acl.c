@@ -6,31 +6,7 @@
 #include "cli/admin/results.h"
 #include "cli/table.h"
 
-#define OP(name) (1u << RW_OP_##name)
-
 /* ---- what the command line names ---- */
-
-/* Of one operand, as bits. "producer" and "consumer" are what kafka-acls gives by these names. */
-static int operations_named(struct rw_cli *cli, const char *name, int8_t resource,
-                            uint32_t *ret_bits)
-{
-    int8_t operation = 0;
-    if (strcmp(name, "producer") == 0) {
-        *ret_bits = resource == RW_ON_TOPIC              ? OP(WRITE) | OP(DESCRIBE) | OP(CREATE)
-                    : resource == RW_ON_TRANSACTIONAL_ID ? OP(WRITE) | OP(DESCRIBE)
-                                                         : 0;
-    } else if (strcmp(name, "consumer") == 0) {
-        *ret_bits = resource == RW_ON_TOPIC   ? OP(READ) | OP(DESCRIBE)
-                    : resource == RW_ON_GROUP ? OP(READ)
-                                              : 0;
-    } else if (rw_cli_acl_operation(cli, name, &operation) == RW_EXIT_OK) {
-        *ret_bits =
-            1u << operation & (rw_acl_operations_of((enum rw_acl_resource)resource) | OP(ALL));
-    } else {
-        return RW_EXIT_USAGE;
-    }
-    return RW_EXIT_OK;
-}
 
 /* Each resource gets those of the operations that it has. One that fits nowhere is a mistake. */
 static int operations_by_resource(struct rw_cli *cli, const struct rw_acl *resources, int n,
@@ -39,8 +15,8 @@ static int operations_by_resource(struct rw_cli *cli, const struct rw_acl *resou
     for (int k = 1; k < rw_cli_operand_count(cli); k++) {
         uint32_t anywhere = 0, here = 0;
         for (int i = 0; i < n; i++) {
-            if (operations_named(cli, rw_cli_operand(cli, k), resources[i].resource, &here))
-                return RW_EXIT_USAGE;
+            if (!rw_cli_acl_operations(rw_cli_operand(cli, k), resources[i].resource, &here))
+                return rw_cli_usage(cli, RW_UNKNOWN_OPERATION, rw_cli_operand(cli, k));
             bits[i] |= here;
             anywhere |= here;
         }

@@ -2,15 +2,11 @@
  * (producer_byte_rate=1MB). */
 #include "cli/commands.h"
 
-#include <stdlib.h>
 #include "admin/access.h"
-#include "auth/quotas.h"
-#include "base/units.h"
+#include "cli/access/quotas.h"
 #include "cli/admin/results.h"
 #include "cli/table.h"
 #include "wire/error.h"
-
-#define THE_DEFAULT "*"
 
 /* ---- set, remove ---- */
 
@@ -22,19 +18,6 @@ struct change {
     bool removes, is_of_ip;
     struct rw_buf whose;
 };
-
-static bool read_value(int key, const char *text, double *ret_value)
-{
-    int64_t bytes;
-    char *end;
-    if ((key == RW_QUOTA_PRODUCE || key == RW_QUOTA_FETCH) &&
-        rw_units_parse_bytes(rw_str(text), &bytes)) {
-        *ret_value = (double)bytes;
-        return bytes > 0;
-    }
-    *ret_value = strtod(text, &end);
-    return !*end && *ret_value > 0;
-}
 
 static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
 {
@@ -54,8 +37,8 @@ static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
     if (part >= 0 && !value)
         return rw_cli_usage(cli, "write %s=NAME, or '%s=*' for the default", text, text);
     if (part >= 0) {
-        c->parts[c->n_parts++] =
-            (struct rw_pair){name, strcmp(value, THE_DEFAULT) != 0 ? rw_str(value) : RW_STR_NULL};
+        c->parts[c->n_parts++] = (struct rw_pair){
+            name, strcmp(value, RW_QUOTA_DEFAULT) != 0 ? rw_str(value) : RW_STR_NULL};
         c->is_of_ip |= part == RW_QUOTA_IP;
         rw_buf_printf(&c->whose, "%s%s", c->whose.n ? " " : "", text);
         return RW_EXIT_OK;
@@ -65,7 +48,7 @@ static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
     if (c->removes && value)
         return rw_cli_usage(cli, "specify the quota to remove without a value: %.*s", name.n,
                             name.p);
-    if (!c->removes && (!value || !read_value(key, value, &op->value)))
+    if (!c->removes && (!value || !rw_cli_quota_rate(key, value, &op->value)))
         return rw_cli_usage(cli, "%.*s needs a number above 0, as in %.*s=%s", name.n, name.p,
                             name.n, name.p, key <= RW_QUOTA_FETCH ? "10MB" : "50");
     return RW_EXIT_OK;
@@ -117,17 +100,6 @@ static int change_quota(struct rw_cli *cli, struct rw_cli_client *client, struct
 
 /* ---- list ---- */
 
-/* Null: the entity has no such part. */
-static struct rw_str name_of_part(const struct rw_describe_client_quotas_response_entry *e,
-                                  int part)
-{
-    for (int32_t i = 0; i < e->n_entity; i++)
-        if (rw_str_is(e->entity[i].entity_type, rw_quota_part_names[part]))
-            return e->entity[i].entity_name.n < 0 ? RW_STR_LIT(THE_DEFAULT)
-                                                  : e->entity[i].entity_name;
-    return RW_STR_NULL;
-}
-
 static void list_as_json(struct rw_cli *cli, const struct rw_describe_client_quotas_response *m)
 {
     static const char *const keys[RW_QUOTA_PARTS] = {"user", "client_id", "ip"};
@@ -136,7 +108,7 @@ static void list_as_json(struct rw_cli *cli, const struct rw_describe_client_quo
         for (int32_t k = 0; k < m->entries[i].n_values; k++) {
             rw_json_object(&j, NULL);
             for (int part = 0; part < RW_QUOTA_PARTS; part++)
-                rw_json_str(&j, keys[part], name_of_part(&m->entries[i], part));
+                rw_json_str(&j, keys[part], rw_cli_quota_name(&m->entries[i], part));
             rw_json_str(&j, "quota", m->entries[i].values[k].key);
             rw_json_double(&j, "value", m->entries[i].values[k].value);
             rw_json_end(&j);
@@ -152,7 +124,7 @@ static void list_as_table(struct rw_cli *cli, const struct rw_describe_client_qu
         for (int32_t k = 0; k < m->entries[i].n_values; k++) {
             const struct rw_describe_client_quotas_response_value *v = &m->entries[i].values[k];
             for (int part = 0; part < RW_QUOTA_PARTS; part++) {
-                const struct rw_str name = name_of_part(&m->entries[i], part);
+                const struct rw_str name = rw_cli_quota_name(&m->entries[i], part);
                 rw_table_cell_n(&t, name.p, name.n);
             }
             rw_table_cell_n(&t, v->key.p, v->key.n);

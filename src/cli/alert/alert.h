@@ -27,8 +27,12 @@ struct rw_ruler_client {
     struct rw_arena arena;
     struct rw_search_request request; /* its call has the body, and then the answer */
     struct rw_buf path;
+    bool may_be_missing; /* the status 404 is no failure */
 };
 
+/* Contacts nobody yet. It is closed also after a failure. */
+int rw_alert_open_ruler(struct rw_ruler_client *c, struct rw_cli *cli);
+void rw_alert_close_ruler(struct rw_ruler_client *c);
 /* Runs `work` with a client, and returns its exit code. */
 int rw_alert_with_ruler(struct rw_cli *cli, int (*work)(struct rw_ruler_client *c));
 /* Sets the path of a namespace, or of a group in it if that is not NULL. */

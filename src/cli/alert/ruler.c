@@ -6,21 +6,32 @@
 #include "line/json.h"
 #include "line/text.h"
 
+int rw_alert_open_ruler(struct rw_ruler_client *c, struct rw_cli *cli)
+{
+    *c = (struct rw_ruler_client){.cli = cli};
+    rw_arena_init(&c->arena, 0);
+    c->request.tenant = rw_cli_string(cli, "tenant", NULL);
+    c->request.call.content_type = "application/yaml";
+    const char *problem =
+        c->request.tenant ? rw_rules_name_problem(rw_str(c->request.tenant)) : NULL;
+    return problem ? rw_cli_usage(cli, "the tenant %s", problem)
+                   : rw_search_request_aim(&c->request, cli);
+}
+
+void rw_alert_close_ruler(struct rw_ruler_client *c)
+{
+    rw_client_security_free(c->request.security);
+    rw_web_call_deinit(&c->request.call);
+    rw_buf_deinit(&c->path);
+    rw_arena_deinit(&c->arena);
+}
+
 int rw_alert_with_ruler(struct rw_cli *cli, int (*work)(struct rw_ruler_client *c))
 {
-    struct rw_ruler_client c = {.cli = cli};
-    c.request.tenant = rw_cli_string(cli, "tenant", NULL);
-    c.request.call.content_type = "application/yaml";
-    const char *problem = c.request.tenant ? rw_rules_name_problem(rw_str(c.request.tenant)) : NULL;
-    if (problem)
-        return rw_cli_usage(cli, "the tenant %s", problem);
-    rw_arena_init(&c.arena, 0);
-    int status = rw_search_request_aim(&c.request, cli);
+    struct rw_ruler_client c;
+    int status = rw_alert_open_ruler(&c, cli);
     status = status ? status : work(&c);
-    rw_client_security_free(c.request.security);
-    rw_web_call_deinit(&c.request.call);
-    rw_buf_deinit(&c.path);
-    rw_arena_deinit(&c.arena);
+    rw_alert_close_ruler(&c);
     return status;
 }
 
@@ -73,5 +84,7 @@ int rw_alert_ask(struct rw_ruler_client *c, const char *method)
                            "alert commands use the broker's HTTP port (rollway.http.listen): "
                            "specify it with --url",
                            "%s", err.text);
-    return c->request.call.answer.status / 100 == 2 ? RW_EXIT_OK : report_refusal(c);
+    const int status = c->request.call.answer.status;
+    return status / 100 == 2 || (status == 404 && c->may_be_missing) ? RW_EXIT_OK
+                                                                     : report_refusal(c);
 }

@@ -19,7 +19,7 @@ const struct rw_exit_text rw_exit_texts[] = {
     {RW_EXIT_NOT_FOUND, "not found"},
     {RW_EXIT_EXISTS, "already exists, or conflicts with the current state"},
     {RW_EXIT_PARTLY, "partial result: some operations failed, or data was omitted"},
-    {RW_EXIT_UNHEALTHY, "unhealthy (health checks)"},
+    {RW_EXIT_UNHEALTHY, "unhealthy (health checks), or drift (apply --check)"},
     {RW_EXIT_INTERRUPTED, "interrupted"},
     {RW_EXIT_TERMINATED, "ended by SIGTERM"},
     {RW_EXIT_OK, NULL}};
