@@ -149,6 +149,25 @@ test("a quota is added, changed and deleted", [], async (page) => {
   await says(page, "There are no quotas.");
 });
 
+test("the limits of a prefix are added and removed", [], async (page) => {
+  await open(page, { page: "security", tab: "limits" });
+  await button(page, "Add limits").click();
+  await field(page, "Prefix").fill("shop");
+  await field(page, "Most stored").fill("10 GiB");
+  await submit(page, "Add");
+  await page.getByRole("alert").filter({ hasText: "must end with *" }).waitFor();
+  await field(page, "Prefix").fill("shop.*");
+  await submit(page, "Add");
+  await row(page, "Most stored 10 GiB").waitFor();
+  await audit(page, "limits");
+  const [{ limits }] = (await broker.call("ListLimits")).prefixes;
+  assert.deepEqual(limits, { bytes: "10737418240" });
+  await button(page, "Change the limits").click();
+  await field(page, "Most stored").fill("");
+  await submit(page, "Save");
+  await says(page, "No prefix has limits.");
+});
+
 test("a tiered topic shows what waits for the bucket, and what is in it", [], async (page) => {
   const bucket = new Bucket();
   try {

@@ -249,6 +249,14 @@ export interface Acl {
   prefix: boolean;
 }
 
+export interface PrefixLimits {
+  prefix: string;
+  limits: Record<string, string>;
+  partitions: Int64;
+  bytes?: Int64;
+  full: boolean;
+}
+
 export interface Quota {
   entity: { type: string; name?: string }[];
   rates: Record<string, string>;
@@ -290,6 +298,8 @@ export interface Answers {
   DeleteAcl: unknown;
   ListQuotas: { quotas: Quota[] };
   SetQuota: unknown;
+  ListLimits: { prefixes: PrefixLimits[] };
+  SetLimits: unknown;
   Produce: { partitions: number[]; offsets: Int64[] };
   Read: { records: StoredRecord[]; next: ByPartition; starts: ByPartition; ends: ByPartition };
   Consume: { records: StoredRecord[]; next: ByPartition };

@@ -1,4 +1,4 @@
-// Users, the ACLs that say what they may do, and their quotas.
+// Users, the ACLs that say what they may do, their quotas, and the limits of topic prefixes.
 import { allows, useAccess } from "../api/access";
 import { call } from "../api/call";
 import { usePoll } from "../api/poll";
@@ -7,6 +7,7 @@ import { Action, Choice, Field, type Values } from "../ui/action";
 import { printable } from "../ui/format";
 import { Badge, Loaded, Tabs, Title } from "../ui/page";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
+import { Limits } from "./limits";
 import { Quotas } from "./quotas";
 
 const RESOURCE_TYPES = ["topic", "group", "transactional-id", "cluster"];
@@ -191,19 +192,25 @@ const AclsTab = () => <Loaded from={usePoll("ListAcls")}>{(list) => <Acls {...li
 const QuotasTab = () => (
   <Loaded from={usePoll("ListQuotas")}>{(list) => <Quotas {...list} />}</Loaded>
 );
+const LimitsTab = () => (
+  <Loaded from={usePoll("ListLimits")}>{(list) => <Limits {...list} />}</Loaded>
+);
+
+const TABS = { "": UsersTab, acls: AclsTab, quotas: QuotasTab, limits: LimitsTab };
 
 export function Security({ tab: wanted = "" }: { tab?: string }) {
   const access = useAccess();
   const tabs = {
     ...(allows(access, "cluster:describe") && { "": "Users", acls: "ACLs" }),
-    ...(allows(access, "cluster:describe-configs") && { quotas: "Quotas" }),
+    ...(allows(access, "cluster:describe-configs") && { quotas: "Quotas", limits: "Limits" }),
   };
   const tab = Object.hasOwn(tabs, wanted) ? wanted : Object.keys(tabs)[0];
+  const Tab = TABS[(tab ?? "") as keyof typeof TABS];
   return (
     <>
       <Title text="Security" />
       <Tabs at={{ page: "security" }} tabs={tabs} tab={tab} />
-      {tab === "quotas" ? <QuotasTab /> : tab === "acls" ? <AclsTab /> : <UsersTab />}
+      <Tab />
     </>
   );
 }

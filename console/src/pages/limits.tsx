@@ -1,0 +1,126 @@
+// The limits on the topics of each prefix. The broker reads and checks what is typed.
+import { call } from "../api/call";
+import type { PrefixLimits } from "../api/types";
+import { Action, Field, type Values } from "../ui/action";
+import { size, UNKNOWN } from "../ui/format";
+import { Badge } from "../ui/page";
+import { type Column, Filter, Table, useFiltered } from "../ui/table";
+import { exactly, parsed, type Scale, SIZE, TIME } from "../ui/units";
+
+interface Kind {
+  key: string;
+  label: string;
+  scale?: Scale;
+}
+
+const KINDS: Kind[] = [
+  { key: "partitions", label: "Most partitions" },
+  { key: "bytes", label: "Most stored", scale: { ...SIZE, example: "500 MB or 10 GiB" } },
+  { key: "retention", label: "Longest retention", scale: { ...TIME, example: "12 h or 7 d" } },
+  { key: "replicas", label: "Fewest replicas" },
+  { key: "min-isr", label: "Lowest minimum ISR" },
+];
+
+const limitText = ({ key, scale }: Kind, row?: PrefixLimits) => {
+  const value = row?.limits[key] ?? "";
+  return scale ? exactly(value, scale) : value;
+};
+
+const LimitFields = ({ row }: { row?: PrefixLimits }) => (
+  <>
+    {KINDS.map((kind) => (
+      <Field
+        key={kind.key}
+        label={kind.label}
+        name={kind.key}
+        defaultValue={limitText(kind, row)}
+        placeholder={kind.scale ? `no limit; or ${kind.scale.example}` : "no limit"}
+      />
+    ))}
+    <p>These replace all limits of the prefix. To remove them, empty all fields.</p>
+  </>
+);
+
+async function save(prefix: string, values: Values) {
+  const limits = KINDS.flatMap(({ key, scale }) => {
+    const text = values[key]?.trim();
+    return text ? [[key, scale ? parsed(text, scale) : text]] : [];
+  });
+  await call("SetLimits", { prefix, limits: Object.fromEntries(limits) });
+  return `${limits.length ? "Saved" : "Removed"} the limits of ${prefix}.`;
+}
+
+const AddLimits = () => (
+  <Action
+    label="Add limits"
+    needs="cluster:alter-configs"
+    submit="Add"
+    primary
+    run={(values) => save(values.prefix?.trim() ?? "", values)}
+  >
+    <Field label="Prefix" name="prefix" placeholder="shop.*" required />
+    <LimitFields />
+  </Action>
+);
+
+const ChangeLimits = ({ row }: { row: PrefixLimits }) => (
+  <Action
+    label={`Change the limits of ${row.prefix}`}
+    needs="cluster:alter-configs"
+    text="Change"
+    submit="Save"
+    run={(values) => save(row.prefix, values)}
+  >
+    <LimitFields row={row} />
+  </Action>
+);
+
+const COLUMNS: Column<PrefixLimits>[] = [
+  {
+    name: "Prefix",
+    key: (row) => row.prefix,
+    cell: (row) => (
+      <>
+        {row.prefix} {row.full && <Badge tone="bad">writes rejected</Badge>}
+      </>
+    ),
+  },
+  {
+    name: "Partitions",
+    class: "number",
+    width: 110,
+    key: (row) => Number(row.partitions),
+    cell: (row) => row.partitions,
+  },
+  {
+    name: "Stored",
+    class: "number",
+    width: 110,
+    key: (row) => Number(row.bytes ?? 0),
+    cell: (row) => (row.bytes === undefined ? UNKNOWN : size(Number(row.bytes))),
+  },
+  {
+    name: "Limits",
+    cell: (row) =>
+      KINDS.filter(({ key }) => key in row.limits)
+        .map((kind) => `${kind.label} ${limitText(kind, row)}`)
+        .join(", "),
+  },
+  { name: "Actions", class: "actions", width: 90, cell: (row) => <ChangeLimits row={row} /> },
+];
+
+export const Limits = ({ prefixes }: { prefixes: PrefixLimits[] }) => (
+  <>
+    <div class="tools">
+      <Filter label="Filter prefixes" />
+      <AddLimits />
+    </div>
+    <Table
+      label="Limits"
+      columns={COLUMNS}
+      rows={useFiltered(prefixes, (row) => row.prefix)}
+      idOf={(row) => row.prefix}
+      empty={prefixes.length ? "No prefix has such a name." : "No prefix has limits."}
+    />
+  </>
+);
