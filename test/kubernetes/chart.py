@@ -287,6 +287,19 @@ def _():
     same("/srv/state", pod["volumes"][1]["hostPath"]["path"])
 
 
+@scenario("values: a file to apply reaches a job unchanged, and restarts no node")
+def _():
+    need("helm")
+    text = "topics:\n- {name: a, settings: {retention.ms: 86400000}}  # {{ $x }} <&>\n"
+    without, all = rendered_by_name("a"), rendered_by_name("a", apply=text)
+    same({"apply.yaml": text}, all.pop(("ConfigMap", "a-apply"))["data"])
+    pod = all.pop(("Job", "a-apply"))["spec"]["template"]["spec"]
+    same({"name": "apply", "configMap": {"name": "a-apply"}}, pod["volumes"][-1])
+    (container,) = pod["containers"]
+    same(container["volumeMounts"][-1]["mountPath"] + "/apply.yaml", container["command"][-1])
+    same(without, all)
+
+
 @scenario("collect: a machine's pods are searched, and its collector knows only its own password")
 def _():
     k = begin()

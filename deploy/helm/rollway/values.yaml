@@ -36,6 +36,10 @@ auth:
   #   billing: [[consumer, --topic, orders, --group, billing]]
   allow: {}
 
+# The text of a file for `rollway apply`: topics, limits, ACLs, quotas and alert rules. It is applied after each install and upgrade.
+# Give it with --set-file apply=teams.yaml. Nothing is ever deleted.
+apply: ""
+
 # A service for each node, for clients outside of Kubernetes. {node} stands for the node's number.
 external:
   # NodePort or LoadBalancer.
