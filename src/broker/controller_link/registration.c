@@ -8,6 +8,7 @@
 #include "broker/controller_link/uplink.h"
 #include "broker/partition/store.h"
 #include "meta/masking.h"
+#include "meta/prefix_limits.h"
 #include "meta/alerts.h"
 #include "meta/user_groups.h"
 #include "meta/balancer.h"
@@ -55,13 +56,25 @@ static struct rw_broker_registration_request_feature in_sync_min(const struct rw
         RW_STR_LIT(RW_IN_SYNC_MIN_FEATURE), 0, (int16_t)(least < INT16_MAX ? least : INT16_MAX)};
 }
 
+static void add_abilities(struct rw_broker_registration_request *r, const char *const *names,
+                          size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        r->features[r->n_features++] =
+            (struct rw_broker_registration_request_feature){rw_str(names[i]), 0, 1};
+}
+
 struct rw_broker_registration_request *rw_registration_request(struct rw_uplink *u)
 {
+    static const char *const always[] = {RW_MASK_FEATURE, RW_SCHEMAS_FEATURE, RW_TRASH_FEATURE,
+                                         RW_LIMITS_FEATURE};
+    static const char *const in_cluster[] = {RW_BALANCER_FEATURE, RW_ALERTS_FEATURE,
+                                             RW_USER_GROUPS_FEATURE};
     struct rw_store *store = u->broker->store;
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 8];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + RW_COUNT(always) + RW_COUNT(in_cluster) + 3];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -89,23 +102,12 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     }
     /* A single node too: by this a broker is told from Apache Kafka's. */
     r->features[r->n_features++] = session_wish(u->config);
-    r->features[r->n_features++] =
-        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_MASK_FEATURE), 0, 1};
-    r->features[r->n_features++] =
-        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_SCHEMAS_FEATURE), 0, 1};
-    r->features[r->n_features++] =
-        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_TRASH_FEATURE), 0, 1};
+    add_abilities(r, always, RW_COUNT(always));
     if (store->ignores_case)
-        r->features[r->n_features++] =
-            (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_CASELESS_FEATURE), 0, 1};
+        add_abilities(r, (const char *[]){RW_CASELESS_FEATURE}, 1);
     if (u->config->is_clustered) {
         r->features[r->n_features++] = in_sync_min(u->broker->config);
-        r->features[r->n_features++] =
-            (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_BALANCER_FEATURE), 0, 1};
-        r->features[r->n_features++] =
-            (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_ALERTS_FEATURE), 0, 1};
-        r->features[r->n_features++] = (struct rw_broker_registration_request_feature){
-            RW_STR_LIT(RW_USER_GROUPS_FEATURE), 0, 1};
+        add_abilities(r, in_cluster, RW_COUNT(in_cluster));
     }
     return r;
 }
