@@ -90,3 +90,11 @@ bool rw_stop_is_allowed(const struct rw_stop_verdict *v, bool accepts_unavoidabl
             return false;
     return v->voters_left >= v->voters_needed || (accepts_unavoidable && v->is_quorum_unavoidable);
 }
+
+bool rw_stop_has_unavoidable(const struct rw_stop_verdict *v)
+{
+    bool has = v->is_quorum_unavoidable;
+    for (int32_t i = 0; i < v->n_partitions; i++)
+        has |= v->partitions[i].is_unavoidable;
+    return has && !v->doubt;
+}

@@ -46,3 +46,5 @@ void rw_stop_judge_quorum(const struct rw_stop_facts *f, struct rw_stop_verdict 
 RW_MUST int rw_stop_judge(const struct rw_stop_facts *f, struct rw_arena *arena,
                           struct rw_stop_verdict *v);
 bool rw_stop_is_allowed(const struct rw_stop_verdict *v, bool accepts_unavoidable);
+/* Something would stop that no waiting can mend. */
+bool rw_stop_has_unavoidable(const struct rw_stop_verdict *v);

@@ -55,6 +55,9 @@ def _():
     told = ask(c[1], 2)
     same((False, {("single", 0, True)}), (told["may_stop"], stopped(told)))
     assert ask(c[1], 2, "--accept-unavoidable")["may_stop"]
+    for node in (2, c.controller.id):
+        done = c[1].try_rollway("cluster", "may-stop", node, "--wait", "--timeout", "1h")
+        assert done.returncode == 8 and "--accept-unavoidable" in done.stdout, done
     told = ask(c[1], c.controller.id)
     same((False, True), (told["may_stop"], told["quorum"]["unavoidable"]))
 

@@ -28,6 +28,9 @@ static void print_text(struct rw_buf *out, int32_t node, bool yes, const struct 
     if (v->n_partitions > LINES_MAX)
         rw_buf_printf(out, "  and %d more partitions, which --json lists\n",
                       v->n_partitions - LINES_MAX);
+    if (!yes && rw_stop_has_unavoidable(v))
+        rw_buf_add_str(out, "  where waiting does not help, add replicas or voters, or accept the "
+                            "outage with --accept-unavoidable\n");
 }
 
 static void print_json(struct rw_buf *out, int32_t node, bool yes, const struct rw_stop_verdict *v)
@@ -79,10 +82,11 @@ static int look_until_yes(struct rw_cli_client *c, struct rw_arena *arena, int32
                                "`rollway cluster info` lists the brokers",
                                "the cluster has no node %d", node);
         if (rc == RW_OK) {
-            const bool yes = rw_stop_is_allowed(&v, rw_cli_has(c->cli, "accept-unavoidable"));
+            const bool accepts = rw_cli_has(c->cli, "accept-unavoidable");
+            const bool yes = rw_stop_is_allowed(&v, accepts);
             answer->n = 0;
             (rw_cli_json(c->cli) ? print_json : print_text)(answer, node, yes, &v);
-            if (yes || is_last)
+            if (yes || is_last || (!accepts && rw_stop_has_unavoidable(&v)))
                 return yes ? RW_EXIT_OK : RW_EXIT_UNHEALTHY;
         }
         if (rw_dial_wait(&c->dialer, NULL, 0, PAUSE_US, &none) == RW_E_CANCELED)
@@ -126,7 +130,8 @@ const struct rw_command rw_cmd_cluster_may_stop = {
             "answer is yes if each partition of the node keeps min.insync.replicas replicas in "
             "sync, and the quorum keeps a majority of its voters. Only nodes that respond while "
             "the command runs are counted. If something cannot be determined, the answer is no. A "
-            "yes reserves nothing, so ask about one node at a time.",
+            "yes reserves nothing, so ask about one node at a time. --wait ends at once if a "
+            "partition or the quorum has too few members to do without the node.",
     .options = options,
     .examples = examples,
     .run = run_may_stop,
