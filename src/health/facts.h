@@ -44,6 +44,8 @@ struct rw_health_facts {
     struct rw_health_topic *topics;
     const char *why_no_topics;
     bool lacks_topics; /* there are more, which the user may not see */
+    /* The question is whether a rolling restart may continue, which concerns nodes and records. */
+    bool is_between_restarts;
 
     /* Both are NULL where there is a controller but no quorum, as with ZooKeeper. */
     const struct rw_describe_quorum_response *quorum;

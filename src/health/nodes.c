@@ -46,8 +46,18 @@ static void warn_of_open_ports(struct rw_judging *j, const char *role, int32_t n
                   ports.p);
 }
 
-static bool is_warning(const struct rw_describe_cluster_response_trouble *t)
+/* Their cause is a receiver, a rule or a sender, and restarting the next node does no harm. */
+static bool is_beside_nodes_and_records(struct rw_str cause)
 {
+    return rw_str_is(cause, "alerts_undelivered") || rw_str_is(cause, "alert_rules_fail") ||
+           rw_str_is(cause, "syslog_refused");
+}
+
+static bool is_warning(const struct rw_judging *j,
+                       const struct rw_describe_cluster_response_trouble *t)
+{
+    if (j->facts->is_between_restarts && is_beside_nodes_and_records(t->cause))
+        return true;
     return rw_str_is(t->cause, "alerts_undelivered") && t->text.n > 0 &&
            memmem(t->text.p, (size_t)t->text.n, RW_NO_RECEIVER_TEXT, strlen(RW_NO_RECEIVER_TEXT));
 }
@@ -59,8 +69,9 @@ static void judge_trouble(struct rw_judging *j, const char *role,
     if (rw_str_is(t->cause, RW_CAUSE_OPEN_PORTS))
         warn_of_open_ports(j, role, t->node_id, t->text);
     else
-        rw_health_add(j, is_warning(t) ? RW_HEALTH_WARNING : RW_HEALTH_PROBLEM, cause, t->node_id,
-                      "%s %d: %.*s [%s]", role, t->node_id, t->text.n, t->text.p, cause);
+        rw_health_add(j, is_warning(j, t) ? RW_HEALTH_WARNING : RW_HEALTH_PROBLEM, cause,
+                      t->node_id, "%s %d: %.*s [%s]", role, t->node_id, t->text.n, t->text.p,
+                      cause);
 }
 
 /* A node may be asked twice, and then its sentence may have other figures. */

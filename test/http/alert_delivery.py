@@ -9,6 +9,17 @@ from kit.logs import Web
 ALWAYS = {"alert": "Always", "expr": "vector(1)"}
 
 
+@scenario("a webhook that is down is a problem, but does not hold up a rolling restart")
+def _():
+    hook = Hook()
+    hook.status = 503
+    b = Web("rollway.alerts.webhook.urls=" + hook.url)
+    put(b, group("g", ALWAYS))
+    until(lambda: b.try_rollway("cluster", "health").returncode == 8, "no problem is reported")
+    told = b.rollway("cluster", "health", "-e")
+    assert "warning: broker 1" in told and "[alerts_undelivered]" in told, told
+
+
 @scenario("a chat gets words, in which a line is no markup")
 def _():
     chat = Hook()

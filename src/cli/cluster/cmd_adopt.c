@@ -76,7 +76,7 @@ static int check_features(struct check *x)
 static int check_health(struct check *x)
 {
     struct rw_health h;
-    const int rc = rw_health_examine(x->client, x->arena, &h);
+    const int rc = rw_health_examine(x->client, x->arena, false, &h);
     for (int i = 0; rc == RW_OK && i < h.problems.n; i++)
         obstacle(x, "%s", h.problems.of[i].text);
     if (rc == RW_OK && h.is_denied)

@@ -92,7 +92,7 @@ static int watch_health(struct rw_cli *cli, struct rw_cli_client *c, struct rw_a
     for (;; rw_arena_reset(arena)) {
         struct rw_health h;
         size_t none;
-        const int code = rw_health_examine(c, arena, &h);
+        const int code = rw_health_examine(c, arena, until_healthy, &h);
         const int64_t pause_us = until_healthy ? 200000 : 2000000;
         /* A look that begins at the time limit would only find that. */
         const bool is_last = c->cluster->deadline_us - 2 * pause_us <= rw_cluster_now(c->cluster);
@@ -119,7 +119,7 @@ static int run_health(struct rw_cli *cli)
 static const struct rw_option options[] = {
     {"watch", 'w', RW_OPT_FLAG, NULL, "refresh every two seconds", NULL},
     {"exit-when-healthy", 'e', RW_OPT_FLAG, NULL,
-     "wait until the cluster is healthy (at most --timeout)", NULL},
+     "wait until the nodes and partitions are healthy (at most --timeout)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_health = {
@@ -135,7 +135,10 @@ const struct rw_command rw_cmd_cluster_health = {
             "listener without authentication, a quorum of two voters, two replicas in one rack, "
             "missing production settings, alert rules without a receiver, and topics with too few "
             "replicas or min.insync.replicas=1. Notes cover running reassignments, a broker in "
-            "maintenance, and a rollway.version that has not been raised.",
+            "maintenance, and a rollway.version that has not been raised.\n\n"
+            "--exit-when-healthy is the wait between two nodes of a rolling restart. It reports "
+            "undelivered alerts, failing alert rules and rejected syslog senders as warnings, "
+            "and does not wait for them.",
     .options = options,
     .run = run_health,
 };

@@ -163,9 +163,10 @@ static void examine_level(struct rw_examination *x, struct rw_health_facts *f)
             f->level = m->finalized_features[i].max_version_level;
 }
 
-int rw_health_examine(struct rw_cli_client *c, struct rw_arena *arena, struct rw_health *ret_health)
+int rw_health_examine(struct rw_cli_client *c, struct rw_arena *arena, bool is_between_restarts,
+                      struct rw_health *ret_health)
 {
-    struct rw_health_facts f = {0};
+    struct rw_health_facts f = {.is_between_restarts = is_between_restarts};
     struct rw_examination x = {c, c->cluster, arena, .fatal = RW_OK};
     c->cluster->options.request_timeout_us = ANSWER_US;
     int rc = rw_exam_call_roll(&x);

@@ -84,7 +84,7 @@ static void add_health(struct rw_report *r)
     struct rw_health h;
     struct rw_buf text = {0};
     rw_report_allow(r, HEALTH_US);
-    if (!is_had(r, "health.txt", rw_health_examine(r->client, r->arena, &h)))
+    if (!is_had(r, "health.txt", rw_health_examine(r->client, r->arena, false, &h)))
         return;
     rw_health_print(&text, &h);
     rw_report_add(r, -1, "health.txt", &text);
