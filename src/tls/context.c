@@ -641,6 +641,11 @@ void rw_tls_explain(const SSL *ssl, struct rw_err *ret_err)
     if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
         rw_err_set(ret_err, RW_E_AUTH,
                    "the peer's certificate is not made out to the name or address dialled");
+    else if (verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT) /* Java goes by the signature */
+        rw_err_set(ret_err, RW_E_AUTH,
+                   "the peer's certificate is not trusted (self-signed, or it has the same subject "
+                   "as its CA): issue it with a subject that differs from the CA's, or add the "
+                   "certificate itself to the trust store");
     else if (verdict != X509_V_OK)
         rw_err_set(ret_err, RW_E_AUTH, "the peer's certificate is not trusted (%s)",
                    rw_ossl.X509_verify_cert_error_string(verdict));

@@ -43,6 +43,19 @@ def listeners(key, stores):
             for name, content in stores.items()]
 
 
+@scenario("a certificate with its CA's subject is rejected, and the log has cause and remedy")
+def _():
+    no_key_ids = FOR_NODES + "subjectKeyIdentifier=none\nauthorityKeyIdentifier=none\n"
+    twin = root.issue("twin", "/CN=root", extensions=no_key_ids)
+    trusts = {"ca": read(root.crt), "own": pem(twin)}
+    b = Listening({"CA": "SSL", "OWN": "SSL"}, STORE, "ssl.client.auth=required",
+                  *listeners("ssl.truststore.location", trusts))
+    assert not gets_in(b.ports["CA"], root.context(twin))
+    b.says("same subject as its CA.*issue it with a subject that differs.*trust store")
+    assert gets_in(b.ports["CA"], root.context(root.issue("renamed", extensions=no_key_ids)))
+    assert gets_in(b.ports["OWN"], root.context(twin))
+
+
 @scenario("of a store's keys and certificates those are shown that are valid and made for servers")
 def _():
     old = between.issue("old", "/CN=node", days=-1)
