@@ -5,306 +5,171 @@
  */
 #include "cli/commands.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include "base/base64.h"
 #include "base/json.h"
 #include "base/uuid.h"
-#include "cli/secure/settings.h"
-#include "log/format/path.h"
+#include "cli/secure/directory.h"
 #include "os/os.h"
 #include "sasl/scram_keys.h"
 #include "tls/authority.h"
-#include "tls/web.h"
 
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 enum { AUTHORITY_DAYS = 3650, NODE_DAYS = 825, RANDOM_BYTES = 24, ITERATIONS = 8192 };
 
-struct securing {
-    struct rw_cli *cli;
-    struct rw_secure_plan plan;
-    int days;
-    struct rw_path dir;
-    char cluster_id[RW_UUID_TEXT_SIZE];
-    struct rw_buf ca_key, ca_certificate, password, admin_secret, hosts;
-};
-
-/* ---- files ---- */
-
-/* node: its folder's number; 0: the top. */
-static const char *path_of(const struct securing *s, int node, const char *name,
-                           struct rw_path *path)
+static int renew_certificates(struct rw_securing *s)
 {
-    const int n = node ? snprintf(path->s, sizeof(path->s), "%s/node-%d/%s", s->dir.s, node, name)
-                       : snprintf(path->s, sizeof(path->s), "%s/%s", s->dir.s, name);
-    return (size_t)n < sizeof(path->s) ? path->s : "";
-}
-
-static int cannot_write(const struct securing *s, const char *path)
-{
-    return rw_cli_fail(s->cli, RW_EXIT_FAILED, NULL, "cannot write %s: %s", path, strerror(errno));
-}
-
-/* All at once: a node that runs may read it at any moment. A file that is replaced keeps its owner.
- */
-static int write_file(const struct securing *s, int node, const char *name, mode_t mode,
-                      const struct rw_buf *text)
-{
-    struct rw_path path, draft;
-    struct stat old;
-    const char *to = path_of(s, node, name, &path), *from = path_of(s, node, ".new", &draft);
-    unlink(from);
-    const int fd = open(from, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    const bool is_written =
-        fd >= 0 &&
-        (stat(to, &old) != 0 ||
-         (fchown(fd, old.st_uid, old.st_gid) == 0 && fchmod(fd, old.st_mode) == 0)) &&
-        write(fd, text->p, text->n) == (ssize_t)text->n && fsync(fd) == 0 && rename(from, to) == 0;
-    const int rc = is_written ? RW_EXIT_OK : cannot_write(s, to);
-    if (fd >= 0)
-        close(fd);
-    return rc;
-}
-
-static int find_folder(struct securing *s, bool is_new)
-{
-    const char *dir = rw_cli_string(s->cli, "dir", "rollway-secure");
-    struct rw_path path;
-    if (is_new && mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return cannot_write(s, dir);
-    if (rw_os_real_path(dir, s->dir.s, sizeof(s->dir.s)))
-        return rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "choose the directory with --dir",
-                           "there is no directory %s", dir);
-    s->plan.dir = s->dir.s;
-    if (is_new && access(path_of(s, 0, "ca.key", &path), F_OK) == 0)
-        return rw_cli_fail(
-            s->cli, RW_EXIT_EXISTS,
-            "--renew issues new certificates with it; --dir chooses another directory",
-            "%s has a certificate authority already", dir);
-    return RW_EXIT_OK;
-}
-
-/* ---- certificates ---- */
-
-static int make_pair(const struct securing *s, const struct rw_certificate_order *order,
-                     struct rw_buf *key, struct rw_buf *certificate)
-{
-    struct rw_err err;
-    return rw_certificate_make(order, key, certificate, &err)
-               ? rw_cli_fail(s->cli, RW_EXIT_FAILED, NULL, "%s", err.text)
-               : RW_EXIT_OK;
-}
-
-static int write_node_certificate(const struct securing *s, int node)
-{
-    struct rw_buf authority = {0}, hosts = {0}, pem = {0};
-    const char *host = s->plan.hosts[node];
-    rw_buf_add(&authority, s->ca_key.p, s->ca_key.n);
-    rw_buf_add(&authority, s->ca_certificate.p, s->ca_certificate.n);
-    rw_buf_printf(&hosts, "%s,localhost,127.0.0.1,::1", host);
-    const struct rw_certificate_order order = {RW_SECURE_NODE_NAME, rw_buf_cstr(&hosts), s->days,
-                                               rw_slice(rw_buf_cstr(&authority), authority.n)};
-    int rc = make_pair(s, &order, &pem, &pem);
+    int rc = rw_secure_load(s);
     if (rc == RW_EXIT_OK)
-        rc = write_file(s, node + 1, "node.pem", 0600, &pem);
-    rw_buf_deinit(&authority);
-    rw_buf_deinit(&hosts);
-    rw_buf_deinit(&pem);
-    return rc;
-}
-
-static int renew_certificates(struct securing *s)
-{
-    struct rw_vfs *vfs = rw_os_env()->vfs;
-    struct rw_path path;
-    struct rw_err err;
-    int rc = find_folder(s, false);
-    if (rc)
-        return rc;
-    if (rw_small_file_read(vfs, path_of(s, 0, "ca.key", &path), &s->ca_key, &err) ||
-        rw_small_file_read(vfs, path_of(s, 0, "ca.crt", &path), &s->ca_certificate, &err) ||
-        rw_small_file_read(vfs, path_of(s, 0, "hosts", &path), &s->hosts, &err))
-        return rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND,
-                           "give --dir the directory that the first run wrote", "%s", err.text);
-    (void)rw_buf_cstr(&s->hosts);
-    for (char *rest = (char *)s->hosts.p, *host; rc == RW_EXIT_OK &&
-                                                 s->plan.n < RW_SECURE_NODES_MAX &&
-                                                 (host = strsep(&rest, "\n")) && *host;) {
-        s->plan.hosts[s->plan.n++] = host;
-        if (mkdir(path_of(s, s->plan.n, "", &path), 0700) != 0 && errno != EEXIST)
-            return cannot_write(s, path.s);
-        rc = write_node_certificate(s, s->plan.n - 1);
+        rc = rw_secure_take_names(s);
+    for (int node = 0; node < s->plan.n && rc == RW_EXIT_OK; node++) {
+        s->changes[node] = RW_SECURE_CERTIFIED;
+        rc = rw_secure_write_certificate(s, node);
     }
-    return rc;
+    return rc || !rw_cli_has(s->cli, "name") ? rc : rw_secure_save_lists(s);
 }
 
 /* ---- a new cluster ---- */
 
-static bool is_made_of(const char *text, const char *characters)
-{
-    return *text && strlen(text) < 254 && !text[strspn(text, characters)];
-}
-
-static bool is_host(const char *text)
-{
-    const char *colon = strchr(text, ':');
-    return colon ? colon != strrchr(text, ':') && is_made_of(text, "0123456789abcdefABCDEF:.")
-                 : is_made_of(text, LETTERS ".-_") && strcmp(text, "0.0.0.0") != 0;
-}
-
-static int read_production_options(struct rw_cli *cli, struct rw_secure_plan *p)
-{
-    const int racks = rw_cli_count(cli, "rack");
-    p->is_production = rw_cli_has(cli, "production");
-    if (p->is_production && p->n < 3)
-        return rw_cli_usage(cli, "--production needs at least three nodes");
-    if (racks > 0 && racks != p->n)
-        return rw_cli_usage(cli, "give --rack once for each node, in the order of the hosts");
-    for (int i = 0; i < racks; i++) {
-        p->racks[i] = rw_cli_list(cli, "rack", i);
-        if (!*p->racks[i])
-            return rw_cli_usage(cli, "--rack needs a name");
-    }
-    return RW_EXIT_OK;
-}
-
-static int read_options(struct securing *s)
+static int read_options(struct rw_securing *s)
 {
     struct rw_cli *cli = s->cli;
     struct rw_secure_plan *p = &s->plan;
-    const int given = rw_cli_operand_count(cli);
-    const int64_t n = rw_cli_int(cli, "nodes", given ? given : 1);
-    const int64_t port = rw_cli_int(cli, "port", 9092),
-                  http_port = rw_cli_int(cli, "http-port", 9644);
-    if (n < 1 || n > RW_SECURE_NODES_MAX || (given > 1 && n != given))
-        return rw_cli_usage(cli, "name a host for each node, or one host and --nodes (1 to %d)",
-                            RW_SECURE_NODES_MAX);
-    if (port < 1 || port > 65536 - n - (n > 1 ? RW_SECURE_CONTROLLER_PORTS : 0) || http_port < 1 ||
-        http_port > 65536 - n)
-        return rw_cli_usage(cli, "some ports derived from these would be outside 1 to 65535");
-    *p = (struct rw_secure_plan){.n = (int)n,
-                                 .port = (int)port,
-                                 .http_port = (int)http_port,
-                                 .node_dir = rw_cli_string(cli, "node-dir", NULL),
-                                 .data_dir = rw_cli_string(cli, "data", NULL),
-                                 .admin = rw_cli_string(cli, "admin", "admin")};
-    if (!is_made_of(p->admin, LETTERS ".-_@"))
+    int rc = rw_secure_read_hosts(cli, "localhost", p);
+    if (rc || (rc = rw_secure_read_layout(cli, p)))
+        return rc;
+    p->admin = rw_cli_string(cli, "admin", "admin");
+    p->is_production = rw_cli_has(cli, "production");
+    if (!rw_secure_is_made_of(p->admin, RW_SECURE_LETTERS ".-_@"))
         return rw_cli_usage(cli, "--admin takes letters, digits and . - _ @");
-    for (int i = 0; i < p->n; i++) {
-        p->hosts[i] = given ? rw_cli_operand(cli, i % given) : "localhost";
-        if (!is_host(p->hosts[i]))
-            return rw_cli_usage(cli,
-                                "\"%s\" is not a host name or address; give the port with --port",
-                                p->hosts[i]);
-        for (int k = 0; k < i && (p->node_dir || p->data_dir); k++)
-            if (strcmp(p->hosts[k], p->hosts[i]) == 0)
-                return rw_cli_usage(cli, "nodes on one host can not share --node-dir or --data");
-        rw_buf_printf(&s->hosts, "%s\n", p->hosts[i]);
-    }
-    return read_production_options(cli, p);
+    if (p->is_production && p->n < 3)
+        return rw_cli_usage(cli, "--production needs at least three nodes");
+    return rw_secure_take_names(s);
 }
 
-static int make_secrets(struct securing *s)
+static int make_secrets(struct rw_securing *s)
 {
     const int mechanism = RW_SASL_SCRAM_512;
     uint8_t random[3][RANDOM_BYTES], salted[RW_SCRAM_KEY_MAX];
-    char name[64];
+    char cluster_id[RW_UUID_TEXT_SIZE];
+    struct rw_buf text = {0};
+    struct rw_err err;
     rw_os_env()->rand->fill(rw_os_env()->rand, random, sizeof(random));
-    rw_uuid_format(rw_uuid_v4(random[0]), s->cluster_id);
-    rw_base64_encode(RW_BASE64_URL, rw_slice(random[1], RANDOM_BYTES), &s->password);
-    s->plan.cluster_id = s->cluster_id;
-    s->plan.password = rw_buf_cstr(&s->password);
+    rw_uuid_format(rw_uuid_v4(random[0]), cluster_id);
+    s->plan.cluster_id = rw_arena_str(&s->arena, cluster_id).p;
+    rw_base64_encode(RW_BASE64_URL, rw_slice(random[1], RANDOM_BYTES), &text);
+    s->plan.password = rw_arena_str(&s->arena, rw_buf_cstr(&text)).p;
     rw_scram_salt_password(mechanism, rw_str(s->plan.password), rw_slice(random[2], RANDOM_BYTES),
                            ITERATIONS, salted);
-    rw_buf_printf(&s->admin_secret, "iterations=%d,salt=", ITERATIONS);
-    rw_base64_encode(RW_BASE64_STANDARD, rw_slice(random[2], RANDOM_BYTES), &s->admin_secret);
-    rw_buf_add_str(&s->admin_secret, ",saltedpassword=");
-    rw_base64_encode(RW_BASE64_STANDARD, rw_slice(salted, rw_scram_size(mechanism)),
-                     &s->admin_secret);
-    s->plan.admin_secret = rw_buf_cstr(&s->admin_secret);
-    snprintf(name, sizeof(name), "Rollway cluster %s", s->cluster_id);
-    return make_pair(s, &(struct rw_certificate_order){.common_name = name, .days = AUTHORITY_DAYS},
-                     &s->ca_key, &s->ca_certificate);
+    text.n = 0;
+    rw_buf_printf(&text, "iterations=%d,salt=", ITERATIONS);
+    rw_base64_encode(RW_BASE64_STANDARD, rw_slice(random[2], RANDOM_BYTES), &text);
+    rw_buf_add_str(&text, ",saltedpassword=");
+    rw_base64_encode(RW_BASE64_STANDARD, rw_slice(salted, rw_scram_size(mechanism)), &text);
+    s->plan.admin_secret = rw_arena_str(&s->arena, rw_buf_cstr(&text)).p;
+    rw_buf_deinit(&text);
+    const struct rw_certificate_order order = {
+        rw_arena_printf(&s->arena, "Rollway cluster %s", cluster_id), .days = AUTHORITY_DAYS};
+    return rw_certificate_make(&order, &s->ca_key, &s->ca_certificate, &err)
+               ? rw_cli_fail(s->cli, RW_EXIT_FAILED, NULL, "%s", err.text)
+               : RW_EXIT_OK;
 }
 
-static int write_node(const struct securing *s, int node)
+/* These files mark the directory as in use. They come last, and none stays after a failure, so that
+ * the run can be repeated. */
+static int write_authority(const struct rw_securing *s)
 {
     struct rw_path path;
-    struct rw_buf text = {0};
-    if (mkdir(path_of(s, node + 1, "", &path), 0700) != 0 && errno != EEXIST)
-        return cannot_write(s, path.s);
-    rw_secure_node_settings(&s->plan, node, &text);
-    int rc = write_file(s, node + 1, "server.properties", 0600, &text);
+    int rc = rw_secure_write(s, 0, "ca.key", 0600, &s->ca_key);
     if (rc == RW_EXIT_OK)
-        rc = write_file(s, node + 1, "ca.crt", 0644, &s->ca_certificate);
-    rw_buf_deinit(&text);
-    return rc ? rc : write_node_certificate(s, node);
+        rc = rw_secure_write(s, 0, "ca.crt", 0644, &s->ca_certificate);
+    if (rc == RW_EXIT_OK)
+        rc = rw_secure_save_lists(s);
+    if (rc) {
+        unlink(rw_secure_path(s, 0, "hosts", &path));
+        unlink(rw_secure_path(s, 0, "ca.crt", &path));
+        unlink(rw_secure_path(s, 0, "ca.key", &path));
+    }
+    return rc;
 }
 
-/* The authority's key comes last: a run that has failed can be repeated. */
-static int write_cluster(struct securing *s)
+static int write_cluster(struct rw_securing *s)
 {
     struct rw_buf text = {0};
     int rc;
-    if ((rc = read_options(s)) || (rc = find_folder(s, true)) || (rc = make_secrets(s)))
+    if ((rc = read_options(s)) || (rc = rw_secure_find_directory(s, true)) ||
+        (rc = make_secrets(s)))
         return rc;
-    for (int node = 0; node < s->plan.n && rc == RW_EXIT_OK; node++)
-        rc = write_node(s, node);
+    for (int node = 0; node < s->plan.n && rc == RW_EXIT_OK; node++) {
+        s->changes[node] = RW_SECURE_SET_UP;
+        rw_secure_node_settings(&s->plan, node, &text);
+        rc = rw_secure_write_node(s, node, &text);
+        text.n = 0;
+    }
     rw_secure_client_settings(&s->plan, &text);
     if (rc == RW_EXIT_OK)
-        rc = write_file(s, 0, "admin.properties", 0600, &text);
+        rc = rw_secure_write(s, 0, "admin.properties", 0600, &text);
     rw_buf_deinit(&text);
-    if (rc || (rc = write_file(s, 0, "hosts", 0644, &s->hosts)) ||
-        (rc = write_file(s, 0, "ca.crt", 0644, &s->ca_certificate)))
-        return rc;
-    return write_file(s, 0, "ca.key", 0600, &s->ca_key);
+    return rc ? rc : write_authority(s);
 }
 
 /* ---- what people see ---- */
 
-static void print_json(const struct securing *s)
+static void print_json(const struct rw_securing *s)
 {
     struct rw_path path;
     struct rw_json j = rw_json_begin_object(rw_cli_out(s->cli), 0);
-    rw_json_cstr(&j, "authority", path_of(s, 0, "ca.crt", &path));
-    rw_json_cstr(&j, "command_config", path_of(s, 0, "admin.properties", &path));
+    rw_json_cstr(&j, "authority", rw_secure_path(s, 0, "ca.crt", &path));
+    rw_json_cstr(&j, "command_config", rw_secure_path(s, 0, "admin.properties", &path));
     rw_json_array(&j, "nodes");
     for (int i = 0; i < s->plan.n; i++) {
         rw_json_object(&j, NULL);
         rw_json_int(&j, "id", i + 1);
         rw_json_cstr(&j, "host", s->plan.hosts[i]);
-        rw_json_cstr(&j, "config", path_of(s, i + 1, "server.properties", &path));
+        rw_json_cstr(&j, "config", rw_secure_path(s, i + 1, "server.properties", &path));
         rw_json_end(&j);
     }
     rw_json_end(&j);
     rw_json_finish(&j);
 }
 
-static void print_steps(const struct securing *s)
+static void print_start(const struct rw_securing *s, int node)
+{
+    const struct rw_secure_plan *p = &s->plan;
+    struct rw_buf *out = rw_cli_out(s->cli);
+    struct rw_path path;
+    if (p->node_dir)
+        rw_buf_printf(
+            out, "on %s, with the files of node-%d in %s:\n  rollway server %s/server.properties\n",
+            p->hosts[node], node + 1, p->node_dir, p->node_dir);
+    else
+        rw_buf_printf(out, "on %s:\n  rollway server %s\n", p->hosts[node],
+                      rw_secure_path(s, node + 1, "server.properties", &path));
+}
+
+static void print_steps(const struct rw_securing *s)
 {
     const struct rw_secure_plan *p = &s->plan;
     struct rw_buf *out = rw_cli_out(s->cli);
     struct rw_path path;
     rw_buf_printf(out, "wrote %s; ca.key there signs certificates, and no node needs it\n", p->dir);
-    for (int i = 0; i < p->n; i++) {
-        if (p->node_dir)
-            rw_buf_printf(
-                out,
-                "on %s, with the files of node-%d in %s:\n  rollway server %s/server.properties\n",
-                p->hosts[i], i + 1, p->node_dir, p->node_dir);
-        else
-            rw_buf_printf(out, "on %s:\n  rollway server %s\n", p->hosts[i],
-                          path_of(s, i + 1, "server.properties", &path));
-    }
-    rw_buf_printf(out, "as %s:\n  export ROLLWAY_COMMAND_CONFIG=%s\n  rollway cluster health\n",
-                  p->admin, path_of(s, 0, "admin.properties", &path));
+    if (s->grows)
+        rw_buf_printf(out, "on %s, replace server.properties with this file, and restart:\n  %s\n",
+                      p->hosts[0], rw_secure_path(s, 1, RW_SECURE_GROWN_FILE, &path));
+    for (int i = 0; i < p->n; i++)
+        if (s->changes[i] == RW_SECURE_SET_UP)
+            print_start(s, i);
+        else if (s->changes[i] == RW_SECURE_CERTIFIED)
+            rw_buf_printf(out, "on %s, install this certificate, which needs no restart:\n  %s\n",
+                          p->hosts[i], rw_secure_path(s, i + 1, "node.pem", &path));
+    rw_buf_printf(out, "as %s:\n  export ROLLWAY_COMMAND_CONFIG=%s\n%s  rollway cluster health\n",
+                  p->admin ? p->admin : "the administrator",
+                  rw_secure_path(s, 0, "admin.properties", &path),
+                  s->grows && p->n >= 3 ? "  rollway cluster grow\n" : "");
 }
 
 static int run_secure(struct rw_cli *cli)
 {
-    struct securing s = {.cli = cli};
+    struct rw_securing s = {.cli = cli};
     const bool renews = rw_cli_has(cli, "renew");
     const int64_t days = rw_cli_int(cli, "days", NODE_DAYS);
     if (days < 1 || days > AUTHORITY_DAYS)
@@ -315,7 +180,9 @@ static int run_secure(struct rw_cli *cli)
         return rw_cli_usage(cli,
                             "--renew writes no settings, so it takes no --production or --rack");
     s.days = (int)days;
-    const int rc = renews ? renew_certificates(&s) : write_cluster(&s);
+    const int rc = renews                    ? renew_certificates(&s)
+                   : rw_secure_is_in_use(&s) ? rw_secure_extend(&s)
+                                             : write_cluster(&s);
     if (rc == RW_EXIT_OK && rw_cli_json(cli))
         print_json(&s);
     else if (rc == RW_EXIT_OK && renews)
@@ -327,9 +194,7 @@ static int run_secure(struct rw_cli *cli)
         print_steps(&s);
     rw_buf_deinit(&s.ca_key);
     rw_buf_deinit(&s.ca_certificate);
-    rw_buf_deinit(&s.password);
-    rw_buf_deinit(&s.admin_secret);
-    rw_buf_deinit(&s.hosts);
+    rw_arena_deinit(&s.arena);
     return rc;
 }
 
@@ -346,6 +211,8 @@ static const struct rw_option options[] = {
     {"production", 0, RW_OPT_FLAG, NULL, "add every safety setting of the production checklist",
      NULL},
     {"rack", 0, RW_OPT_LIST, "NAME", "a node's rack or zone; once for each node, in order", NULL},
+    {"name", 0, RW_OPT_LIST, "[HOST=]NAME",
+     "a further name or address for all certificates, or for those of HOST", NULL},
     {"days", 0, RW_OPT_INT, "N", "validity of the nodes' certificates (default 825)", NULL},
     {"renew", 0, RW_OPT_FLAG, NULL, "only issue new certificates, signed by the directory's CA",
      NULL},
@@ -355,6 +222,8 @@ static const struct rw_example examples[] = {
     {"rollway secure", "One node on this machine."},
     {"rollway secure m1 m2 m3 --production --node-dir /etc/rollway --data /var/lib/rollway",
      "Three machines."},
+    {"rollway secure m4", "Later, a fourth machine."},
+    {"rollway secure --name kafka.example.com", "A load balancer's name for every certificate."},
     {"rollway secure --renew", "Before the certificates expire."},
     {NULL, NULL}};
 
@@ -371,6 +240,10 @@ const struct rw_command rw_cmd_secure = {
         "nodes or more, the first three are controllers.\n\n"
         "--production also turns off automatic topic creation, stores the audit log in the topic "
         "audit, and bootstraps the cluster only when all controllers are up.\n\n"
+        "If the directory has a CA already, the command only adds what is missing. A HOST that has "
+        "no node yet gets the next node id, a certificate from that CA, and a copy of the first "
+        "node's settings, so --production and --admin are not needed again. A node whose files "
+        "were deleted gets them back. The exit code is 6 if nothing is missing.\n\n"
         "admin.properties has the administrator's password, for --command-config. ca.key can sign "
         "certificates that authenticate as a node: keep it off the nodes. Nothing is started.",
     .options = options,
