@@ -6,7 +6,7 @@
 #include "cli/commands.h"
 
 extern const char rw_file_rollway_broker_json[], rw_file_rollway_logger_json[],
-    rw_file_rollway_alerts_yml[], rw_file_prometheus_yml[];
+    rw_file_rollway_alerts_yml[];
 
 static int run_dashboard(struct rw_cli *cli)
 {
@@ -23,12 +23,6 @@ static int run_dashboard(struct rw_cli *cli)
 static int run_alerts(struct rw_cli *cli)
 {
     rw_buf_add_str(rw_cli_out(cli), rw_file_rollway_alerts_yml);
-    return RW_EXIT_OK;
-}
-
-static int run_scrape(struct rw_cli *cli)
-{
-    rw_buf_add_str(rw_cli_out(cli), rw_file_prometheus_yml);
     return RW_EXIT_OK;
 }
 
@@ -64,20 +58,4 @@ const struct rw_command rw_cmd_metrics_alerts = {
     .local = true,
     .prints_text = true,
     .run = run_alerts,
-};
-
-static const struct rw_example scrape_examples[] = {
-    {"rollway metrics scrape > prometheus.yml", "a configuration for prometheus --config.file"},
-    {NULL, NULL}};
-
-const struct rw_command rw_cmd_metrics_scrape = {
-    .name = "metrics scrape",
-    .summary = "print a configuration for Prometheus that scrapes a broker on this machine",
-    .text =
-        "The configuration expects the alert rules in rollway-alerts.yml in the same directory. To "
-        "extend an existing Prometheus configuration, copy the scrape_configs section.",
-    .examples = scrape_examples,
-    .local = true,
-    .prints_text = true,
-    .run = run_scrape,
 };

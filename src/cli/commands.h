@@ -97,7 +97,7 @@ extern const struct rw_command rw_cmd_logger_check;           /* logger/cmd_chec
 extern const struct rw_command rw_cmd_logger_rescue;          /* logger/cmd_rescue.c */
 extern const struct rw_command rw_cmd_metrics_dashboard;      /* cmd_metrics.c */
 extern const struct rw_command rw_cmd_metrics_alerts;         /* cmd_metrics.c */
-extern const struct rw_command rw_cmd_metrics_scrape;         /* cmd_metrics.c */
+extern const struct rw_command rw_cmd_metrics_scrape;         /* cmd_metrics_scrape.c */
 extern const struct rw_command rw_cmd_completion;             /* help/cmd_completion.c */
 extern const struct rw_command rw_cmd_help;                   /* help/cmd_help.c */
 extern const struct rw_command rw_cmd_version;                /* cmd_version.c */

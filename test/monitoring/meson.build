@@ -4,3 +4,4 @@ if get_option('b_sanitize') == 'none'
   test('monitoring/dashboards', python, args: [files('dashboards.py'), rollway_exe, chatter], protocol: 'tap', suite: 'plain',
     timeout: 120)
 endif
+test('monitoring/scrape', python, args: [files('scrape.py'), rollway_exe], protocol: 'tap', suite: 'plain', timeout: 120)
