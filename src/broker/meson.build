@@ -42,6 +42,7 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'authorization/needs.c',
   'authorization/settings.c',
   'authorization/quota.c',
+  'authorization/attribution_callers.c',
   'partition/flusher.c',
   'partition/sync_rounds.c',
   'partition/clocks.c',
@@ -60,6 +61,8 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'metrics/history.c',
   'metrics/partitions.c',
   'metrics/groups.c',
+  'metrics/usage.c',
+  'metrics/users.c',
   'metrics/kafka.c',
   'metrics/open_files.c',
   'http/accept.c',
@@ -80,7 +83,7 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'http/scrape.c', 'http/unpacked.c',
   include_directories: inc, dependencies: [base, wire, batch, auth, meta, log, tls, broker_config, llhttp, dep_pcre2, dep_md])
 broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_directories: inc,
-  dependencies: [part, base, wire, batch, auth, meta, log, tls, broker_config, dep_pcre2, llhttp])
+  dependencies: [part, base, wire, batch, auth, admin, meta, log, tls, broker_config, dep_pcre2, llhttp])
 
 subdir('rpc')
 
@@ -346,6 +349,7 @@ broker_lib = static_library('rw_broker',
   'api/cold_schemas.c',
   'api/cold_states.c',
   'api/describe_cluster.c',
+  'api/describe_clients.c',
   'api/ask_controllers.c',
   'api/troubles.c',
   'api/report.c',
@@ -369,6 +373,7 @@ broker_lib = static_library('rw_broker',
 
   # authorization
   'authorization/admit.c',
+  'authorization/attribution.c',
   'authorization/sift.c',
   'authorization/refusal.c',
   'authorization/rows.c',

@@ -2,6 +2,7 @@
  * controller, since it forwards. */
 #include "broker/api/api.h"
 #include "broker/api/cold_states.h"
+#include "broker/api/describe_clients.h"
 #include "broker/api/troubles.h"
 #include "meta/maintenance.h"
 
@@ -69,6 +70,8 @@ void rw_handle_describe_cluster(struct rw_request *req)
         rw_api_answer_with_report(req);
     else if (fine && in->include_cold_states)
         rw_api_answer_with_cold_states(req);
+    else if (fine && in->clients_by)
+        rw_api_answer_with_clients(req);
     else if (fine && in->include_troubles)
         rw_api_answer_with_troubles(req);
     else

@@ -90,7 +90,7 @@ static bool list_topic(struct rw_request *req, struct listing *l, int32_t at,
     struct rw_api_topic topic = rw_api_find_topic(req, in->topic, by_id ? &in->topic_id : NULL);
     rw_fetch_response_topic_init(out);
     out->topic = in->topic;
-    out->topic_id = in->topic_id;
+    out->topic_id = topic.meta ? topic.meta->id : in->topic_id; /* usage is counted by id */
     out->partitions = rw_api_array(req, in->n_partitions, sizeof(*out->partitions));
     uint64_t *seen = seen_of(req, l, at, topic.meta);
     if (!out->partitions || !seen)

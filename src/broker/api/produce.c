@@ -27,6 +27,7 @@
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
+#include "broker/metrics/usage.h"
 #include "broker/partition/precheck.h"
 #include "broker/partition/recompress.h"
 #include "broker/coordinator/transactions.h"
@@ -285,6 +286,21 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     return true;
 }
 
+/* As received, like the quota: also batches that will be rejected or found to be duplicates. */
+static void attribute_received(const struct rw_request *req,
+                               const struct rw_produce_request_topic *t,
+                               const struct rw_meta_topic *topic)
+{
+    struct rw_usage_flow *flow = rw_usage_flow_of(req->conn->usage, &topic->id);
+    size_t bytes = 0;
+    if (!flow)
+        flow =
+            rw_usage_open_flow(req->conn->usage, rw_str(topic->name), &topic->id, req->arrived_us);
+    for (int32_t i = 0; i < t->n_partition_data; i++)
+        bytes += t->partition_data[i].records.n;
+    rw_usage_count(flow, RW_USAGE_IN, bytes, req->arrived_us);
+}
+
 static bool produce_add_items(struct rw_request *req, struct produce *produce,
                               const struct rw_produce_request_topic *t,
                               struct rw_produce_response_topic *out)
@@ -292,6 +308,8 @@ static bool produce_add_items(struct rw_request *req, struct produce *produce,
     int16_t wrong = request_error(req->in);
     struct rw_api_topic topic = rw_api_find_writable_topic(
         req, t->name, req->header.api_version >= 13 ? &t->topic_id : NULL);
+    if (topic.meta && req->conn->usage)
+        attribute_received(req, t, topic.meta);
     rw_produce_response_topic_init(out);
     out->name = t->name;
     out->topic_id = t->topic_id;

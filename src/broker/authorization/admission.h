@@ -107,6 +107,8 @@ struct rw_admission {
 /* NULL: no memory. */
 struct rw_admission *rw_admission_of(struct rw_request *req);
 
+/* A node sends it, for itself or on behalf of a client. */
+bool rw_is_forwarded(const struct rw_request *req);
 /* False: req->out is the refusal. */
 bool rw_rights_check(struct rw_request *req, rw_rights *needs);
 /* Completes the answer; does nothing the second time. */

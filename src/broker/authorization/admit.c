@@ -4,6 +4,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/peer/peer.h"
 #include "broker/authorization/admission.h"
+#include "broker/authorization/attribution.h"
 #include "broker/authorization/changes.h"
 
 enum { COMMITS_AUDITED = 10, COMMITS_PAUSE_US = 300000000 };
@@ -75,7 +76,7 @@ static void plan_audit(struct rw_request *req)
         a->is_audited = true;
 }
 
-static bool is_forwarded(const struct rw_request *req)
+bool rw_is_forwarded(const struct rw_request *req)
 {
     const bool is_in_envelope = req->principal != rw_conn_principal(req->conn);
     const bool is_for_grpc = rw_str_is(req->header.client_id, RW_CALLS_CLIENT_ID) &&
@@ -88,11 +89,11 @@ static bool is_forwarded(const struct rw_request *req)
 static void audit_request(struct rw_request *req)
 {
     const struct rw_change change = change_of(req);
-    rw_change_audit(
-        req->shard, &change,
-        (struct rw_audit_event){.who = req->principal,
-                                .client = req->header.client_id,
-                                .forwarded_by = is_forwarded(req) ? req->conn->peer.text : NULL});
+    rw_change_audit(req->shard, &change,
+                    (struct rw_audit_event){
+                        .who = req->principal,
+                        .client = req->header.client_id,
+                        .forwarded_by = rw_is_forwarded(req) ? req->conn->peer.text : NULL});
 }
 
 /* ---- before and after the handler ---- */
@@ -121,12 +122,23 @@ static void raise_memory_limit(struct rw_request *req)
                            meta->by_id.n * TOPIC_BYTES + meta->n_partitions * PARTITION_BYTES;
 }
 
+/* Fetches are counted last, because a quota may withhold their records. NULL: it is no fetch. */
+static rw_handler *counter_of(const struct rw_request *req)
+{
+    return req->api->key == RW_API_FETCH         ? rw_attribute_fetch
+           : req->api->key == RW_API_SHARE_FETCH ? rw_attribute_share_fetch
+                                                 : NULL;
+}
+
 void rw_api_admit(struct rw_request *req, const struct rw_handler_row *row)
 {
     raise_memory_limit(req);
     if (rw_party_is_claimed(req) && row->needs != rw_needs_nothing && /* so it has logged in */
         rw_has_on_cluster(req, RW_OP_CLUSTER_ACTION))
         rw_party_grant(req);
+    if (!req->conn->usage || req->api->key == RW_API_API_VERSIONS)
+        rw_attribute_connection(req);
+    req->review = counter_of(req); /* rw_rights_finish() calls it if it takes its place */
     if (!rw_rights_check(req, row->needs)) {
         rw_rights_finish(req);
         if (row->counts_errors)
@@ -155,6 +167,8 @@ void rw_rights_finish(struct rw_request *req)
     }
     if (a && !req->close_after)
         rw_quotas_finish(req);
+    if (a && counter_of(req))
+        counter_of(req)(req);
     req->admission = NULL;
     req->review = NULL;
 }

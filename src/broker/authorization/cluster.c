@@ -29,7 +29,7 @@ bool rw_needs_for_describe_cluster(struct rw_request *req)
     const struct rw_describe_cluster_request *in = req->in;
     if (in->include_cluster_authorized_operations)
         rw_review(req, tell_cluster_operations);
-    return true;
+    return !in->clients_by || rw_need(req, RW_ON_CLUSTER, RW_CLUSTER_NAME);
 }
 
 /* Before version 3 the refusal is an answer without directories. */

@@ -4,6 +4,7 @@
  * without its records. Partitions beyond their rate are refused where the client knows that error.
  */
 #include "broker/authorization/admission.h"
+#include "broker/metrics/usage.h"
 #include "wire/own_reader.h"
 
 /* Reading, decoding, encoding and sending are not timed: each request counts this much for them. */
@@ -15,8 +16,10 @@ static struct rw_limit limit_of(const struct rw_request *req, enum rw_quota_key 
     return rw_quota_of(req->shard, req->principal, req->header.client_id, key);
 }
 
-static void pause_for(struct rw_request *req, int32_t ms)
+static void pause_for(struct rw_request *req, enum rw_quota_key key, int32_t ms)
 {
+    if (ms > 0 && req->conn->usage)
+        rw_usage_throttle(req->conn->usage, key, ms, rw_shard_now_us(req->shard));
     struct rw_admission *a = ms > 0 ? rw_admission_of(req) : NULL;
     if (a && ms > a->pause_ms)
         a->pause_ms = ms;
@@ -30,11 +33,11 @@ static int16_t spend_partitions(struct rw_request *req, int32_t n, int refused_s
     const bool is_strict = req->header.api_version >= refused_since;
     const int32_t before_ms = is_strict ? rw_quota_spend(req->shard, limit, 0) : 0;
     if (before_ms > 0) {
-        pause_for(req, before_ms);
+        pause_for(req, RW_QUOTA_MUTATIONS, before_ms);
         return RW_KERR_THROTTLING_QUOTA_EXCEEDED;
     }
     const int32_t after_ms = rw_quota_spend(req->shard, limit, n > 0 ? n : 0);
-    pause_for(req, is_strict ? 0 : after_ms);
+    pause_for(req, RW_QUOTA_MUTATIONS, is_strict ? 0 : after_ms);
     return RW_KERR_NONE;
 }
 
@@ -134,7 +137,7 @@ static void count_fetched(struct rw_request *req, struct rw_limit limit)
         for (int32_t k = 0; k < out->responses[i].n_partitions; k++)
             bytes += (double)out->responses[i].partitions[k].records.n;
     const int32_t ms = rw_quota_try(req->shard, limit, bytes);
-    pause_for(req, ms);
+    pause_for(req, RW_QUOTA_FETCH, ms);
     for (int32_t i = 0; ms > 0 && i < out->n_responses; i++)
         for (int32_t k = 0; k < out->responses[i].n_partitions; k++) {
             struct rw_fetch_response_partition *row = &out->responses[i].partitions[k];
@@ -152,7 +155,7 @@ static void count_acquired(struct rw_request *req, struct rw_limit limit)
     for (int32_t i = 0; i < out->n_responses; i++)
         for (int32_t k = 0; k < out->responses[i].n_partitions; k++)
             bytes += (double)out->responses[i].partitions[k].records.n;
-    pause_for(req, rw_quota_spend(req->shard, limit, bytes));
+    pause_for(req, RW_QUOTA_FETCH, rw_quota_spend(req->shard, limit, bytes));
 }
 
 /* ---- all of them ---- */
@@ -162,8 +165,9 @@ static bool admit_by_kind(struct rw_request *req)
 {
     switch (req->api->key) {
     case RW_API_PRODUCE:
-        pause_for(req, rw_quota_spend(req->shard, limit_of(req, RW_QUOTA_PRODUCE),
-                                      (double)rw_call_of(req)->frame_bytes));
+        pause_for(req, RW_QUOTA_PRODUCE,
+                  rw_quota_spend(req->shard, limit_of(req, RW_QUOTA_PRODUCE),
+                                 (double)rw_call_of(req)->frame_bytes));
         return true;
     case RW_API_FETCH:
         limit_fetch(req, &((struct rw_fetch_request *)req->in)->max_bytes);
@@ -202,7 +206,7 @@ void rw_quotas_admit(struct rw_request *req, const struct rw_handler_row *row)
     }
     const struct rw_limit time = limit_of(req, RW_QUOTA_TIME);
     const int32_t ms = rw_quota_spend(s, time, AROUND_HANDLER_US);
-    pause_for(req, ms < TIME_PAUSE_MAX_MS ? ms : TIME_PAUSE_MAX_MS);
+    pause_for(req, RW_QUOTA_TIME, ms < TIME_PAUSE_MAX_MS ? ms : TIME_PAUSE_MAX_MS);
     if (!admit_by_kind(req) || req->close_after) {
         rw_request_done(req);
         return;

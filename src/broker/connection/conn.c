@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "broker/connection/login.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/usage.h"
 
 #define SWEEP_US    1000000
 #define PEERS_SHARE 4 /* their budget: a quarter of the clients', on top of it */
@@ -66,6 +67,13 @@ void rw_conn_mute(struct rw_conn *c, enum rw_mute why, bool on)
     if (!mute && c->frame_from_us) /* the time in which we did not read is not the peer's fault */
         c->frame_from_us = rw_shard_now_us(c->shard);
     rw_conn_dirty(c); /* what the socket is watched for is settled at the turn's end */
+}
+
+void rw_conn_end_usage(struct rw_conn *c)
+{
+    if (c->usage)
+        rw_usage_disconnect(c->usage, rw_shard_now_us(c->shard));
+    c->usage = NULL;
 }
 
 static void tell_gone(struct rw_shard *zero, struct rw_msg *m)
@@ -133,6 +141,7 @@ void rw_conn_abort(struct rw_conn *c, const char *why)
                 rw_kv_str("peer", c->peer.text), rw_kv_str("client_id", c->client_id));
     rw_sock_close(c->sock);
     c->sock = NULL;
+    rw_conn_end_usage(c);
     rw_list_remove(&c->link);
     rw_list_remove(&c->dirty);
     rw_memory_leave(&c->waiter);
@@ -215,6 +224,7 @@ static bool can_move(const struct rw_conn *c)
 static void conn_move(struct rw_conn *c)
 {
     struct rw_shard *to = c->better_shard;
+    RW_ASSERT(!c->usage); /* only peers move */
     c->better_shard = NULL;
     rw_output_drop(c);
     rw_list_remove(&c->link);

@@ -105,6 +105,7 @@ struct rw_output {
 };
 
 struct rw_cold_read;
+struct rw_usage_connection;
 
 /* For a handler's state that ends with a connection. closed() comes after its last request. */
 struct rw_conn_watch {
@@ -161,7 +162,9 @@ struct rw_conn {
     struct rw_fetch_session *fetch_session; /* api/fetch_session.c; NULL: none */
     void (*close_fetch_session)(struct rw_conn *c);
 
-    char client_id[48]; /* of the last request, cut; for diagnostics */
+    char client_id[48];                /* of the last request, cut; for diagnostics */
+    char software[64];                 /* name and version from ApiVersions, cut */
+    struct rw_usage_connection *usage; /* authorization/attribution.h; NULL: it is not counted */
     struct rw_net_peer peer;
     struct rw_login *login; /* NULL: its listener has neither TLS nor SASL */
     struct rw_principal principal;
@@ -239,6 +242,8 @@ static inline const struct rw_principal *rw_conn_principal(const struct rw_conn 
     return &c->principal;
 }
 
+/* It no longer counts as a connection of its client in the shard's usage table. */
+void rw_conn_end_usage(struct rw_conn *c);
 /* Makes the shard's clients ask another broker who leads. (sending_away.c) */
 void rw_conns_send_clients_away(struct rw_shard *s);
 

@@ -114,6 +114,7 @@ void rw_party_grant(struct rw_request *req)
     struct rw_conn *c = req->conn;
     struct rw_conns *conns = c->shard->conns;
     c->kind = RW_LISTENER_BROKERS;
+    rw_conn_end_usage(c);
     if (req->header.api_key == API_PRODUCE || c->in_flight > 1 || conns->stopping)
         return;
     move_charge(c->memory, conns->peers_memory, &rw_call_of(req)->charged);

@@ -1,6 +1,7 @@
 /* From a request to its handler: find the route, check who asks, check the method. */
 #include "base/assert.h"
 #include "broker/authentication/open_ports.h"
+#include "broker/authorization/attribution.h"
 #include "broker/authorization/needs.h"
 #include "broker/authorization/quota.h"
 #include "broker/http/http_private.h"
@@ -198,6 +199,7 @@ static bool admit_user(struct rw_http_call *call, enum rw_http_guard guard)
     const struct rw_limit time = rw_quota_of(s, who, RW_STR_NULL, RW_QUOTA_TIME);
     const int32_t wait_ms =
         guard == RW_HTTP_SEARCH && time.rate > 0 ? rw_quota_spend(s, time, 0) : 0;
+    rw_attribute_pause(s, who, "http", RW_QUOTA_TIME, wait_ms);
     if (wait_ms > 0)
         rw_http_fail_for_quota(call, wait_ms, "request_percentage");
     return wait_ms == 0;

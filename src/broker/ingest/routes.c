@@ -9,6 +9,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "config/memory.h"
+#include "broker/authorization/attribution.h"
 #include "broker/http/subrequest.h"
 #include "broker/http/unpacked.h"
 #include "broker/http/warnings.h"
@@ -187,6 +188,7 @@ static bool may_push(struct rw_http_call *call, struct rw_str topic)
     if (rw_http_subrequest_of(call)) /* it has waited for its quota instead */
         return true;
     const int32_t wait_ms = rw_quota_try(s, limit, (double)call->body.n);
+    rw_attribute_pause(s, &call->principal, "http", RW_QUOTA_PRODUCE, wait_ms);
     if (wait_ms > 0)
         rw_http_fail_for_quota(call, wait_ms, "producer_byte_rate");
     return wait_ms == 0;
@@ -219,6 +221,8 @@ static void start_push(struct rw_http_call *call, struct format format)
         return;
     options.bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max;
     const struct rw_http_subrequest *sub = rw_http_subrequest_of(call);
+    rw_attribute_bytes(call->shard, &call->principal, sub ? "grpc" : "http", RW_QUOTA_PRODUCE,
+                       topic, call->body.n);
     struct push *p = call->state = rw_alloc(sizeof(*p));
     if (!p) {
         rw_http_fail(call, 503, "out of memory");

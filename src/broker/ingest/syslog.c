@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/audit/audit.h"
+#include "broker/authorization/attribution.h"
 #include "broker/connection/conn.h"
 #include "broker/authentication/open_ports.h"
 #include "broker/health/troubles.h"
@@ -183,8 +184,10 @@ static int64_t quota_wait_us(struct receiver *s, size_t bytes)
     const struct rw_limit limit = rw_quota_of(s->shard, &who, RW_STR_NULL, RW_QUOTA_PRODUCE);
     if (s->closed || rw_quota_spend(s->shard, limit, 0) == 0) {
         rw_quota_count(s->shard, limit, (double)bytes);
+        rw_attribute_bytes(s->shard, &who, "syslog", RW_QUOTA_PRODUCE, topic_name(s), bytes);
         return 0;
     }
+    rw_attribute_pause(s->shard, &who, "syslog", RW_QUOTA_PRODUCE, QUOTA_LOOK_US / 1000);
     return QUOTA_LOOK_US;
 }
 

@@ -18,6 +18,7 @@ struct rw_metrics *rw_metrics_new(void)
     for (int i = 0; i < RW_METRICS_TOPIC_CHAINS; i++)
         rw_list_init(&m->topics[i]);
     rw_arena_init(&m->names, 0);
+    rw_usage_init(&m->usage);
     return m;
 }
 
@@ -31,6 +32,8 @@ void rw_metrics_free(struct rw_metrics *m)
             rw_free(RW_CONTAINER(it, struct rw_topic_metrics, link));
     }
     rw_history_clear(m);
+    rw_usage_deinit(&m->usage);
+    rw_map_deinit(&m->users);
     rw_arena_deinit(&m->names);
     rw_free(m->rows);
     rw_free(m->brokers);
@@ -174,5 +177,5 @@ int rw_metrics_merge(struct rw_metrics *sum, const struct rw_metrics *from)
             to->fetch_bytes += t->fetch_bytes;
             to->records += t->records;
         }
-    return RW_OK;
+    return rw_metrics_merge_users(sum, &from->usage);
 }

@@ -7,6 +7,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/table.h"
 #include "broker/metrics/traffic.h"
+#include "broker/metrics/usage.h"
 
 enum { RW_METRICS_TOPIC_CHAINS = 2048, RW_METRICS_ERRORS_MAX = 256 };
 
@@ -37,6 +38,7 @@ struct rw_metrics {
     struct rw_link topics[RW_METRICS_TOPIC_CHAINS];
     struct rw_traffic traffic[RW_TRAFFIC_STEPS]; /* not in a sum */
     struct rw_history history;                   /* only the front shard's */
+    struct rw_usage usage;                       /* not in a sum */
     /* Only in a sum: */
     struct rw_arena names;
     struct rw_partition_row *rows;
@@ -45,6 +47,7 @@ struct rw_metrics {
     struct rw_broker_row *brokers;
     size_t n_brokers;
     struct rw_group_rows groups;
+    struct rw_map users; /* users.c */
 };
 
 /* ---- text: what the renderers share (render.c) ---- */
@@ -68,5 +71,8 @@ void rw_metrics_render_partitions(struct rw_metrics_text *t, const struct rw_met
 void rw_metrics_sum_up_groups(struct rw_metrics *sum);
 void rw_metrics_render_groups(struct rw_metrics_text *t, struct rw_metrics *sum,
                               enum rw_metrics_form form);
+/* users.c */
+RW_MUST int rw_metrics_merge_users(struct rw_metrics *sum, const struct rw_usage *from);
+void rw_metrics_render_users(struct rw_metrics_text *t, const struct rw_metrics *sum);
 /* kafka.c */
 void rw_metrics_render_kafka(struct rw_metrics_text *t, const struct rw_metrics *sum);

@@ -234,6 +234,7 @@ static void render_own(struct rw_metrics_text *t, const struct rw_metrics *sum,
     render_old_names(t, sum);
     render_requests(t, sum);
     render_topics(t, sum);
+    rw_metrics_render_users(t, sum);
     if (partitions)
         rw_metrics_render_partitions(t, sum);
     const char *name = begin_family(t, RW_SCRAPED_DROPPED);

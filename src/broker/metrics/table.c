@@ -444,6 +444,19 @@ const struct rw_metric_row rw_metric_rows[RW_METRIC_ROWS] = {
         "rollway_kafka_topic_records", RW_COUNTER, RW_ABOUT_RECORDS,
         "Records appended by producers, by topic.",
         .labels = "rollway_namespace, rollway_topic"},
+    [RW_SCRAPED_USER_CONNECTIONS] = {
+        "rollway_user_connections", RW_GAUGE, RW_ABOUT_SECURITY,
+        "Open Kafka connections, by user.",
+        .labels = "rollway_user",
+        .more = "The number of users is [limited](../operations/usage.md#metrics)."},
+    [RW_SCRAPED_USER_BYTES] = {
+        "rollway_user_bytes", RW_COUNTER, RW_ABOUT_SECURITY,
+        "Bytes of records that clients have sent and received, by user.",
+        .labels = "rollway_user, rollway_request (produce, consume)"},
+    [RW_SCRAPED_USER_THROTTLES] = {
+        "rollway_user_throttles", RW_COUNTER, RW_ABOUT_SECURITY,
+        "Pauses that quotas have imposed, by user.",
+        .labels = "rollway_user"},
     [RW_SCRAPED_GROUP_MEMBERS] = {
         "rollway_kafka_consumer_group_consumers", RW_GAUGE, RW_ABOUT_GROUPS,
         "Members of the group.",

@@ -55,6 +55,7 @@ rpc_sources = files(
   'group_changes.c',
   'settings.c',
   'traffic.c',
+  'clients.c',
   'transactions.c',
   'users.c',
   'acls.c',

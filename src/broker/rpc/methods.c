@@ -51,6 +51,7 @@ const struct rw_rpc_method rw_rpc_methods[] = {
     {METHOD(Admin, GetGroupSettings, get_group_settings, rw_rpc_get_group_settings),
      .needs = AS(DESCRIBE_CONFIGS)},
     {METHOD(Admin, GetTraffic, get_traffic, rw_rpc_get_traffic), .needs = AS(DESCRIBE_LOG_DIRS)},
+    {METHOD(Admin, ListClients, list_clients, rw_rpc_list_clients), .needs = AS(DESCRIBE_CLUSTER)},
     {METHOD(Admin, ListUsers, list_users, rw_rpc_list_users),
      .needs = AS(DESCRIBE_USER_SCRAM_CREDENTIALS)},
     {METHOD(Admin, SetUser, set_user, rw_rpc_set_user), RW_RPC_CHANGES,

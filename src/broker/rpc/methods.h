@@ -46,8 +46,9 @@ bool rw_rpc_must(struct rw_rpc_call *call, enum rw_api_key as, enum rw_acl_resou
 bool rw_rpc_must_create(struct rw_rpc_call *call, const char *topic);
 /* Those of the table. Only the first message of a call has to name its topic and group. */
 bool rw_rpc_check_rights(struct rw_rpc_call *call, const ProtobufCMessage *in);
-/* Counts records against the caller's quota. */
-void rw_rpc_charge(struct rw_rpc_call *call, enum rw_quota_key key, size_t bytes);
+/* Counts records against the caller's quota, and as its usage of the topic unless that is NULL. */
+void rw_rpc_charge(struct rw_rpc_call *call, enum rw_quota_key key, const char *topic,
+                   size_t bytes);
 /* Asked before records move, so that a client gains nothing by giving up and calling again. False:
  * the call is woken when the pause is over. */
 bool rw_rpc_is_within_quota(struct rw_rpc_call *call, enum rw_quota_key key);
@@ -60,6 +61,7 @@ rw_rpc_step rw_rpc_list_groups, rw_rpc_get_group, rw_rpc_reset_offsets, rw_rpc_d
 rw_rpc_step rw_rpc_get_traffic, rw_rpc_get_group_settings, rw_rpc_list_transactions;
 rw_rpc_step rw_rpc_list_users, rw_rpc_set_user, rw_rpc_delete_user, rw_rpc_list_acls,
     rw_rpc_create_acl, rw_rpc_delete_acl;
+rw_rpc_step rw_rpc_list_clients;
 rw_rpc_step rw_rpc_list_quotas, rw_rpc_set_quota, rw_rpc_get_access, rw_rpc_list_consoles;
 rw_rpc_step rw_rpc_get_node, rw_rpc_get_node_settings, rw_rpc_get_quorum, rw_rpc_elect_leaders,
     rw_rpc_move_partition, rw_rpc_cancel_move, rw_rpc_get_topic_history, rw_rpc_get_group_history;

@@ -63,7 +63,7 @@ static void begin_export(struct rw_rpc_call *call)
         rw_rpc_no_memory(call);
         return;
     }
-    rw_rpc_charge(call, RW_QUOTA_PRODUCE, body->n);
+    rw_rpc_charge(call, RW_QUOTA_PRODUCE, NULL, body->n); /* ingestion knows the topic */
     f->call = call;
     f->request = e;
     f->sub = (struct rw_http_subrequest){

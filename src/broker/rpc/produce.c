@@ -385,7 +385,7 @@ static void begin_round(struct rw_rpc_call *call)
     }
     add_waiting_requests(call, t);
     rw_rpc_hold(call, &p->round.held, p->round.bytes + p->round.places.cap);
-    rw_rpc_charge(call, RW_QUOTA_PRODUCE, p->round.bytes);
+    rw_rpc_charge(call, RW_QUOTA_PRODUCE, t->name, p->round.bytes);
     send_batches(call);
 }
 

@@ -206,7 +206,7 @@ static void check_answer(struct rw_rpc_call *call, struct rw_rpc_reader *r, stru
     if (!error && !bytes && !r->waits && !r->out_of_range)
         error = RW_KERR_OFFSET_NOT_AVAILABLE;
     leg->is_checked = true;
-    rw_rpc_charge(call, RW_QUOTA_FETCH, bytes);
+    rw_rpc_charge(call, RW_QUOTA_FETCH, r->topic, bytes);
     if (error && !bytes)
         r->fetch_at_us = rw_rpc_now_us(call) + RW_RPC_PAUSE_US;
     if (bytes)

@@ -257,7 +257,7 @@ static void take_fetch_answer(struct rw_rpc_call *call, struct receiving *r,
     settle_sent(call, r, s->node, -1, has_failed ? LOST : CONFIRMED);
     /* A session that is opened again keeps its locks, if the other broker still has them. */
     s->epoch = has_failed ? 0 : s->epoch == INT32_MAX ? 1 : s->epoch + 1;
-    rw_rpc_charge(call, RW_QUOTA_FETCH, bytes);
+    rw_rpc_charge(call, RW_QUOTA_FETCH, r->member.topic, bytes);
     if (pauses)
         s->ask_at_us = rw_rpc_now_us(call) + RW_RPC_PAUSE_US;
     for (struct delivery *h = r->held; !m && h < r->held + r->n_held; h++)

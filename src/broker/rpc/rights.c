@@ -1,5 +1,6 @@
 /* Whether a caller may do what it asks for, and how fast: broker/authorization decides, as for
  * Kafka. */
+#include "broker/authorization/attribution.h"
 #include "broker/authorization/quota.h"
 #include "broker/rpc/methods.h"
 
@@ -74,14 +75,17 @@ static int32_t spend_quota(struct rw_rpc_call *call, enum rw_quota_key key, size
                : 0;
 }
 
-void rw_rpc_charge(struct rw_rpc_call *call, enum rw_quota_key key, size_t bytes)
+void rw_rpc_charge(struct rw_rpc_call *call, enum rw_quota_key key, const char *topic, size_t bytes)
 {
+    if (topic)
+        rw_attribute_bytes(call->shard, &call->caller.who, "grpc", key, rw_str(topic), bytes);
     spend_quota(call, key, bytes);
 }
 
 bool rw_rpc_is_within_quota(struct rw_rpc_call *call, enum rw_quota_key key)
 {
     const int32_t pause_ms = spend_quota(call, key, 0);
+    rw_attribute_pause(call->shard, &call->caller.who, "grpc", key, pause_ms);
     if (pause_ms > 0) /* and looks again now and then: the quota may be raised */
         rw_rpc_wake_in(call, (pause_ms < QUOTA_MS ? pause_ms : QUOTA_MS) * INT64_C(1000));
     return pause_ms <= 0;

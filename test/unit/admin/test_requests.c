@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include "admin/access.h"
+#include "admin/clients.h"
 #include "admin/groups.h"
 #include "admin/nodes.h"
 #include "admin/quorum.h"
@@ -70,6 +71,7 @@ static int build_all(struct rw_arena *a)
         rw_build_elect(a, NULL, -1, true, 1),
         rw_build_describe_cluster(a, RW_WITH_FENCED),
         rw_build_describe_cluster(a, RW_WITH_FAULTS),
+        rw_build_describe_clients(a, &(struct rw_client_query){.by = 1, .only = {name}}),
         rw_build_list_cold_states(a, (struct rw_uuid){{0}}),
         rw_build_describe_disks(a, true),
         rw_build_describe_sizes(a, name, 3),

@@ -17,6 +17,8 @@ foreach name : ['conn', 'http', 'metrics', 'memory', 'refusals']
     link_with: broker_rig, dependencies: [broker_runtime, os_loop, dep_cmocka]))
 endforeach
 
+test('broker/usage', executable('test_broker_usage', 'test_usage.c', dependencies: [broker_runtime, dep_cmocka]))
+
 # The metadata log on a simulated disk.
 test('broker/metalog', executable('test_broker_metalog', 'test_metalog.c',
   dependencies: [broker, sim, dep_cmocka]))
