@@ -10,6 +10,7 @@ import { call } from "./api/call";
 import { ClusterContext, type Polled, refresh, usePoll } from "./api/poll";
 import type { Access, Cluster } from "./api/types";
 import { Alerts } from "./pages/alerts";
+import { Clients } from "./pages/clients";
 import { GroupPage } from "./pages/group";
 import { Groups } from "./pages/groups";
 import { NodePage } from "./pages/node";
@@ -34,6 +35,7 @@ const PAGES: Record<string, { name: string; needs?: Right[] }> = {
   groups: { name: "Groups", needs: ["group:describe", "cluster:describe"] },
   search: { name: "Search", needs: ["topic:read"] },
   alerts: { name: "Alerts", needs: ["topic:read"] },
+  clients: { name: "Clients", needs: ["cluster:describe"] },
   nodes: { name: "Nodes", needs: ["cluster:describe"] },
   security: { name: "Security", needs: ["cluster:describe", "cluster:describe-configs"] },
 };
@@ -63,6 +65,7 @@ function Page({ page, topic, group, node, tab }: Address) {
   if (page === "topics") return <Topics />;
   if (page === "schemas") return <SchemasPage />;
   if (page === "groups") return <Groups tab={tab} />;
+  if (page === "clients") return <Clients />;
   if (page === "nodes") return node ? <NodePage id={Number(node)} tab={tab} /> : <Nodes />;
   return page === "security" ? <Security tab={tab} /> : <Overview />;
 }

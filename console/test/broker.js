@@ -127,6 +127,25 @@ test("10,000 topics and groups scroll and filter", [], async (page) => {
   }
 });
 
+test("clients are listed by user and topic, with their throttling", [], async (page) => {
+  const record = { topic: "orders", records: [{ value: btoa("x".repeat(2000)) }] };
+  await broker.call("CreateTopic", { topic: "orders" });
+  await broker.call("SetQuota", { entity: [{ type: "user" }], set: { producer_byte_rate: "1" } });
+  await broker.call("Produce", record);
+  broker.call("Produce", record).catch(() => {}); // it waits until the broker stops
+  await open(page, { page: "clients" });
+  await row(page, /ANONYMOUS – grpc .* producer_byte_rate/).waitFor();
+  await audit(page, "clients");
+  await page.getByRole("navigation", { name: "Sections" }).getByText("Topics").click();
+  await link(page, "orders").click();
+  await button(page, "Topic: orders").waitFor();
+  await page.getByLabel("Only throttled").check();
+  await row(page, /ANONYMOUS – grpc/).waitFor();
+  await open(page, { page: "clients", user: MARKUP });
+  await says(page, "There are no such clients.");
+  await audit(page, "no-clients");
+});
+
 test("a quota is added, changed and deleted", [], async (page) => {
   await open(page, { page: "security", tab: "quotas" });
   await button(page, "Add quota").click();

@@ -524,6 +524,7 @@ test(
       partitions: { ...topic, tab: "partitions" },
       nodes: { page: "nodes" },
       node: { page: "nodes", node: 2 },
+      clients: { page: "clients" },
     })) {
       await open(page, address);
       await page.locator("tr[aria-rowindex]:visible, .record pre").first().waitFor();

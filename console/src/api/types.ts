@@ -116,6 +116,19 @@ export interface GroupHistory {
   lagSeconds: Int64[];
 }
 
+export interface ClientUsage {
+  user: string;
+  clientId: string;
+  software: string;
+  topic: string;
+  connections: Int64;
+  bytesIn: Int64;
+  bytesOut: Int64;
+  bytesInPerSecond: Int64;
+  bytesOutPerSecond: Int64;
+  throttledBy: string[];
+}
+
 export interface NodeTraffic {
   node: number;
   steps: { endMs: Int64; recordsIn: Int64; bytesIn: Int64; bytesOut: Int64; freeBytes?: Int64 }[];
@@ -268,6 +281,7 @@ export interface Answers {
   MovePartition: unknown;
   CancelMove: unknown;
   GetTraffic: { stepMs: number; nodes: NodeTraffic[]; missing: number[] };
+  ListClients: { clients: ClientUsage[]; missing: { node: number; reason: string }[] };
   ListTopics: { topics: Topic[] };
   GetTopic: TopicDetail;
   GetTopicHistory: { steps: Steps; topics: TopicHistory[] };
