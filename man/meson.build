@@ -1,7 +1,7 @@
 # Man pages out of the command table: rollway prints scdoc source, scdoc makes the page. The list must
 # name every page of `rollway __man`; a test compares the two.
 scdoc = find_program('scdoc', native: true, required: false)
-man_pages = ['dev', 'server', 'secure', 'produce', 'consume', 'search', 'collect', 'pipe', 'alert', 'schema', 'topic', 'group', 'cluster', 'user', 'acl', 'quota', 'txn', 'log', 'backup', 'cold', 'dlq', 'logger', 'metrics', 'completion', 'help', 'version']
+man_pages = ['dev', 'server', 'secure', 'produce', 'consume', 'search', 'collect', 'pipe', 'alert', 'schema', 'topic', 'group', 'cluster', 'user', 'acl', 'quota', 'client', 'txn', 'log', 'backup', 'cold', 'dlq', 'logger', 'metrics', 'completion', 'help', 'version']
 if scdoc.found()
   man_sh = find_program('make-page.sh')
   foreach page : man_pages

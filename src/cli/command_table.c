@@ -109,6 +109,7 @@ const struct rw_command_row rw_commands[] = {
     {&rw_cmd_logger,                     RW_ABOUT_LOGGER,     NULL},
     {&rw_cmd_logger_check,               RW_ABOUT_LOGGER,     NULL},
     {&rw_cmd_logger_rescue,              RW_ABOUT_LOGGER,     NULL},
+    {&rw_cmd_client_list,                RW_ABOUT_MONITORING, NULL},
     {&rw_cmd_metrics_dashboard,          RW_ABOUT_MONITORING, NULL},
     {&rw_cmd_metrics_alerts,             RW_ABOUT_MONITORING, NULL},
     {&rw_cmd_metrics_scrape,             RW_ABOUT_MONITORING, NULL},

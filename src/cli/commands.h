@@ -66,6 +66,7 @@ extern const struct rw_command rw_cmd_acl_allow;              /* access/cmd_acl.
 extern const struct rw_command rw_cmd_acl_deny;               /* access/cmd_acl.c */
 extern const struct rw_command rw_cmd_acl_remove;             /* access/cmd_acl.c */
 extern const struct rw_command rw_cmd_acl_check;              /* access/cmd_acl_check.c */
+extern const struct rw_command rw_cmd_client_list;            /* access/cmd_client.c */
 extern const struct rw_command rw_cmd_quota_list;             /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_set;              /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_remove;           /* access/cmd_quota.c */

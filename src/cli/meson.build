@@ -25,6 +25,7 @@ cli_sources = files(
   'group/queues.c', 'admin/cmd_group_config.c',
   'admin/txn_survey.c', 'admin/cmd_txn.c',
   'access/acls.c', 'access/cmd_acl.c', 'access/cmd_acl_check.c', 'access/cmd_user.c', 'access/cmd_quota.c',
+  'access/cmd_client.c',
   'secure/settings.c', 'secure/directory.c', 'secure/options.c', 'secure/extend.c', 'secure/cmd_secure.c', 'cluster/open_listeners.c',
   'cold/bucket.c', 'cold/cmd_check.c',
   'cold/cmd_restore.c', 'cold/restoring.c',

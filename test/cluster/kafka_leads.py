@@ -65,6 +65,8 @@ def offsets_and_sizes(c, rpc):
     until(lambda: wanted <= sums().items(), "other sums are listed")
     until(lambda: [n.up for n in rpc.GetCluster().nodes] == [True, True], "a broker seems down")
     same([KAFKA], list(rpc.GetTraffic().missing), "the brokers that tell no traffic")
+    same([KAFKA], [b.node for b in rpc.ListClients().missing], "the brokers that count no clients")
+    assert "Apache Kafka" in c[OURS].rollway("client", "list", status=7)
     rows = c[OURS].json("/rollway.v1.AdminService/ResetOffsets", {
         "group": "console", "topic": "t", "to": {"last": "1"}, "dryRun": True,
     })["after"]

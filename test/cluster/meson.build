@@ -1,6 +1,6 @@
 # Three real brokers and a controller; see README.md. The files run with Debian's Python, which has the client library.
 foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'quorum', 'founding', 'control_plane', 'damage', 'metadata_damage', 'recovery', 'elections', 'sickness', 'health', 'fetches', 'groups',
-                'transactions', 'queues', 'shippers', 'search', 'secured', 'securing', 'rights', 'commands', 'rpc', 'scaling', 'clocks', 'may_stop', 'cold_restore', 'restoring', 'cold_recovery', 'threads', 'full_disks', 'early_deletion', 'defaults', 'tiering', 'operating', 'alerts', 'schemas', 'schemas_moving']
+                'transactions', 'queues', 'shippers', 'search', 'secured', 'securing', 'rights', 'commands', 'rpc', 'scaling', 'clocks', 'may_stop', 'usage', 'cold_restore', 'restoring', 'cold_recovery', 'threads', 'full_disks', 'early_deletion', 'defaults', 'tiering', 'operating', 'alerts', 'schemas', 'schemas_moving']
   test('cluster/' + name, find_program(name + '.py'), args: [rollway_exe, '--quick'], protocol: 'tap', timeout: 300, priority: 2)
 endforeach
 test('cluster/compose', find_program('compose.py'), args: [rollway_exe], protocol: 'tap', suite: 'plain', timeout: 300)

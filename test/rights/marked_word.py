@@ -98,6 +98,8 @@ acl check tool read --topic staff.logs
 acl allow tool read --topic staff.logs
 acl deny staff read --topic mine
 acl remove tool all --deny --topic staff.*
+client list --by user,client-id,software,topic
+metrics scrape --user tool
 quota list
 quota set user=nobody producer_byte_rate=1MB
 quota remove user=nobody
@@ -129,7 +131,7 @@ group delete g --yes
 # These read nothing from a broker. The modes of files guard what they read: see copies.py.
 LOCAL = """dev, server, secure, cluster start, cluster quorum recover, alert check, cold check,
 log backup, log export, log import, log reindex, log repair, log ship, log truncate, log verify,
-logger, logger check, logger rescue, metrics dashboard, metrics alerts, metrics scrape, completion,
+logger, logger check, logger rescue, metrics dashboard, metrics alerts, completion,
 help, version, __complete, __config, __man"""
 
 # The paths of each file with routes: (pattern, whether it shows the word, body, parameters).

@@ -114,6 +114,7 @@ METHODS = {
     "ResetOffsets": ("read G, read T", {**G, **T, "to": {"offset": 0}}),
     "GetGroupSettings": ("describe-configs G", G),
     "GetTraffic": ("describe C", {}),
+    "ListClients": ("describe C", {}),
     "ListTransactions": ("", {}),
     "ListUsers": ("describe C", {}),
     "SetUser": ("alter C", {"user": "new", "password": "x"}),

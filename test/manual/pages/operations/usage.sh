@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+broker
+echo sold | rollway produce shop.orders
