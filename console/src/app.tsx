@@ -11,6 +11,7 @@ import { ClusterContext, type Polled, usePoll } from "./api/poll";
 import { returnFromProvider, useSession } from "./api/session";
 import type { Access, Cluster } from "./api/types";
 import { Alerts } from "./pages/alerts";
+import { Clients } from "./pages/clients";
 import { GroupPage } from "./pages/group";
 import { Groups } from "./pages/groups";
 import { NodePage } from "./pages/node";
@@ -36,6 +37,7 @@ const PAGES: Record<string, { name: string; needs?: Right[] }> = {
   groups: { name: "Groups", needs: ["group:describe", "cluster:describe"] },
   search: { name: "Search", needs: ["topic:read"] },
   alerts: { name: "Alerts", needs: ["topic:read"] },
+  clients: { name: "Clients", needs: ["cluster:describe"] },
   nodes: { name: "Nodes", needs: ["cluster:describe"] },
   security: { name: "Security", needs: ["cluster:describe", "cluster:describe-configs"] },
 };
@@ -65,6 +67,7 @@ function Page({ page, topic, group, node, tab }: Address) {
   if (page === "topics") return <Topics />;
   if (page === "schemas") return <SchemasPage />;
   if (page === "groups") return <Groups tab={tab} />;
+  if (page === "clients") return <Clients />;
   if (page === "nodes") return node ? <NodePage id={Number(node)} tab={tab} /> : <Nodes />;
   return page === "security" ? <Security tab={tab} /> : <Overview />;
 }

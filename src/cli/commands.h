@@ -67,6 +67,7 @@ extern const struct rw_command rw_cmd_acl_allow;              /* access/cmd_acl.
 extern const struct rw_command rw_cmd_acl_deny;               /* access/cmd_acl.c */
 extern const struct rw_command rw_cmd_acl_remove;             /* access/cmd_acl.c */
 extern const struct rw_command rw_cmd_acl_check;              /* access/cmd_acl_check.c */
+extern const struct rw_command rw_cmd_client_list;            /* access/cmd_client.c */
 extern const struct rw_command rw_cmd_quota_list;             /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_set;              /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_remove;           /* access/cmd_quota.c */
@@ -103,7 +104,7 @@ extern const struct rw_command rw_cmd_logger_check;           /* logger/cmd_chec
 extern const struct rw_command rw_cmd_logger_rescue;          /* logger/cmd_rescue.c */
 extern const struct rw_command rw_cmd_metrics_dashboard;      /* cmd_metrics.c */
 extern const struct rw_command rw_cmd_metrics_alerts;         /* cmd_metrics.c */
-extern const struct rw_command rw_cmd_metrics_scrape;         /* cmd_metrics.c */
+extern const struct rw_command rw_cmd_metrics_scrape;         /* cmd_metrics_scrape.c */
 extern const struct rw_command rw_cmd_completion;             /* help/cmd_completion.c */
 extern const struct rw_command rw_cmd_help;                   /* help/cmd_help.c */
 extern const struct rw_command rw_cmd_version;                /* cmd_version.c */
