@@ -54,7 +54,7 @@ cli_sources = files(
   'schema/other_registry.c', 'schema/cmd_import.c',
   'alert/files.c', 'alert/ruler.c', 'alert/selectors.c', 'alert/cmd_rules.c', 'alert/cmd_alerts.c',
   'search/http_address.c',
-  'cmd_metrics.c', 'command_table.c')
+  'cmd_metrics.c', 'cmd_metrics_scrape.c', 'command_table.c')
 
 cli_texts = custom_target('texts of rollway metrics', input: monitoring_files, output: 'metrics_files.c',
   depend_files: files('../../tools/embed.py'),
