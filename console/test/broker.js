@@ -146,6 +146,25 @@ test("clients are listed by user and topic, with their throttling", [], async (p
   await audit(page, "no-clients");
 });
 
+test("a deleted topic is undeleted under another name, or erased", [], async (page) => {
+  for (const topic of ["orders", "secrets"]) {
+    await broker.produce(topic, ["hello"]);
+    await broker.call("DeleteTopic", { topic });
+  }
+  await open(page, { page: "topics" });
+  await button(page, "Erase secrets").waitFor();
+  await audit(page, "deleted-topics");
+  await button(page, "Erase secrets").click();
+  await field(page, "to confirm").fill("secrets");
+  await submit(page, "Erase");
+  await button(page, "Undelete orders").click();
+  await field(page, "New name").fill("orders.old");
+  await submit(page, "Undelete");
+  await link(page, "orders.old").click();
+  await row(page, "hello").waitFor();
+  assert.deepEqual((await broker.call("ListDeletedTopics")).topics, []);
+});
+
 test("a quota is added, changed and deleted", [], async (page) => {
   await open(page, { page: "security", tab: "quotas" });
   await button(page, "Add quota").click();

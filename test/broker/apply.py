@@ -130,6 +130,7 @@ def _():
         ("topics: [{name: a.t, replicas: 3}]", "conflict"),
         ("settings: {ssl.key.password: x}", "may be a secret"),
         ("limits: [{prefix: a, bytes: 1}]", "must end with *"),
+        ("acls: [{deny: 'Role:ann', operations: [read], group: g}]", "unknown principal type"),
         ("acls: [{allow: ann, operations: [write], group: g}]", "does not apply to a group"),
         ("quotas: [{user: ann}]", "needs a rate"),
         ("alerts: [{namespace: n, groups: [{name: g, rules: [{alert: A}]}]}]", "expr is missing"),

@@ -74,7 +74,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + RW_COUNT(always) + RW_COUNT(in_cluster) + 3];
+        struct rw_broker_registration_request_feature
+            features[RW_FEATURES + RW_COUNT(always) + RW_COUNT(in_cluster) + 3];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;

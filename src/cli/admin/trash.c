@@ -6,7 +6,7 @@
 #include "cli/admin/results.h"
 #include "cli/commands.h"
 #include "cli/table.h"
-#include "client/consumer.h"
+#include "client/admin/one_topic.h"
 #include "wire/error.h"
 
 #define LIST_HINT "rollway topic list --deleted shows the deleted topics that are kept"
@@ -173,25 +173,6 @@ int rw_cli_erase_topics(struct rw_cli_client *c, const struct rw_name_list *name
 
 /* ---- undelete ---- */
 
-/* The replicas open their logs and compare them first. */
-static int await_service(struct rw_cli_client *c, const char *name, struct rw_arena *arena)
-{
-    struct rw_topic *t = NULL;
-    int64_t *offsets = NULL;
-    int rc;
-    for (int attempt = 0;; attempt++) {
-        rc = rw_cluster_refresh(c->cluster, &name, 1, false, &c->err);
-        rc = rc ? rc : rw_cluster_get_topic(c->cluster, name, false, &t, &c->err);
-        if (rc == RW_OK)
-            offsets = rw_arena_array(arena, (size_t)t->n_partitions, sizeof(*offsets));
-        if (rc == RW_OK)
-            rc = rw_list_offsets(c->cluster, t, NULL, t->n_partitions, RW_OFFSET_LATEST, false,
-                                 offsets, &c->err);
-        if (rc == RW_OK || rw_cluster_backoff(c->cluster, attempt))
-            return rc;
-    }
-}
-
 static const char *hint_for(int16_t error)
 {
     if (error == RW_KERR_TOPIC_ALREADY_EXISTS)
@@ -218,7 +199,8 @@ static int undelete(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena
         rw_client_hint(&c->err, "%s", hint_for(c->err.kafka));
     if (rc)
         return rw_cli_client_fail(c, rc);
-    const bool is_served = await_service(c, new_name, arena) == RW_OK;
+    /* The replicas open their logs and compare them first. */
+    const bool is_served = rw_admin_await_leaders(&c->admin, new_name, arena) == RW_OK;
     struct rw_results results;
     rw_results_begin(&results, c, "topic");
     rw_results_add(&results, rw_str(new_name), "undeleted", RW_KERR_NONE, RW_STR_NULL);

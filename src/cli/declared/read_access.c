@@ -1,6 +1,7 @@
 /* The entries of acls, quotas and limits, with the words of the commands of those names. */
 #include <math.h>
 #include <strings.h>
+#include "auth/principal.h"
 #include "cli/access/acls.h"
 #include "cli/access/quotas.h"
 #include "cli/declared/reader.h"
@@ -92,11 +93,15 @@ void rw_declared_read_acl(struct rw_declared_reader *r, const struct rw_yaml *ma
     const int n = read_resources(r, map, resources);
     if (r->err.code)
         return;
+    const struct rw_str principal =
+        rw_cli_acl_principal(r->all->arena, allowed.n > 0 ? allowed.p : denied.p);
+    if (rw_principal_problem(principal))
+        rw_declared_reject(r, map->line, "%s", rw_principal_problem(principal));
     read_operations(r, map, resources, n, bits);
     for (int i = 0; i < n; i++) {
         struct rw_acl acl = resources[i];
         acl.permission = allowed.n > 0 ? RW_ACL_ALLOW : RW_ACL_DENY;
-        acl.principal = rw_cli_acl_principal(r->all->arena, allowed.n > 0 ? allowed.p : denied.p);
+        acl.principal = principal;
         acl.host = host.n >= 0 ? host : RW_STR_LIT("*");
         for (acl.operation = 0; bits[i] >> acl.operation; acl.operation++) {
             if (!(bits[i] >> acl.operation & 1))

@@ -39,7 +39,7 @@ static int change_topic(const struct sender *to, const struct rw_step *s)
     if (s->action == RW_STEP_CREATE)
         return send_request(to, rw_build_create_topics(to->arena, &spec, 1, false));
     if (s->action == RW_STEP_DELETE)
-        return send_request(to, rw_build_delete_topics(to->arena, &t->name, 1));
+        return send_request(to, rw_build_delete_topics(to->arena, &t->name, 1, RW_ERASE_LATER));
     const int rc = change_settings(to, RW_OF_TOPIC(t->name.p), s);
     return rc || !s->adds_partitions
                ? rc

@@ -40,7 +40,7 @@ void rw_search_printer_deinit(struct rw_search_printer *p)
     rw_line_record_deinit(&p->message);
     rw_table_deinit(&p->table);
     rw_buf_deinit(&p->marks);
-    rw_buf_deinit(&p->mended);
+    rw_buf_deinit(&p->valid_utf8);
     rw_buf_deinit(&p->place);
 }
 
@@ -209,7 +209,7 @@ static void put_field(struct rw_search_printer *p, struct rw_str value, struct r
         rw_buf_add(out, value.p, (size_t)value.n);
         return;
     }
-    value = as_utf8(value, &p->mended);
+    value = as_utf8(value, &p->valid_utf8);
     rw_printable_n(out, value.p, (size_t)value.n);
 }
 
@@ -225,7 +225,7 @@ static void put_row(struct rw_search_printer *p, const struct row *r, struct rw_
             rw_buf_add_u8(out, '\t');
         put_field(p, r->values[i], out);
     }
-    const struct rw_str line = q->n_fields ? RW_STR_LIT("") : as_utf8(r->values[0], &p->mended);
+    const struct rw_str line = q->n_fields ? RW_STR_LIT("") : as_utf8(r->values[0], &p->valid_utf8);
     if (p->is_long || p->has_colours || rw_cli_stdout_is_terminal(p->cli))
         put_line(p, out, line, r->details[RW_DETAIL_CONTEXT].n > 0);
     else if (line.n > 0)

@@ -10,7 +10,7 @@ struct rw_search_printer {
     const struct rw_search_plan *plan;
     struct rw_line_record message; /* the line of the answer that is being printed */
     struct rw_table table;
-    struct rw_buf marks, mended, place;
+    struct rw_buf marks, valid_utf8, place;
     int64_t last_offset;
     bool has_colours, is_long;
 };

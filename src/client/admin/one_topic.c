@@ -1,6 +1,8 @@
 /* See one_topic.h. */
 #include "client/admin/one_topic.h"
 
+#include "client/consumer.h"
+
 int rw_admin_await_topic(struct rw_admin *a, const char *name, int32_t partitions,
                          enum rw_patience patience, struct rw_topic **ret_topic)
 {
@@ -11,6 +13,22 @@ int rw_admin_await_topic(struct rw_admin *a, const char *name, int32_t partition
             rc = rw_client_fail(a->err, RW_E_NOT_FOUND, "%s lacks partitions", name);
         if (rc != RW_E_NOT_FOUND || !rw_retry_again(&retry))
             return rw_retry_result(&retry, rc);
+    }
+}
+
+int rw_admin_await_leaders(struct rw_admin *a, const char *name, struct rw_arena *arena)
+{
+    for (int attempt = 0;; attempt++) {
+        struct rw_topic *t = NULL;
+        int rc = rw_cluster_refresh(a->cluster, &name, 1, false, a->err);
+        rc = rc ? rc : rw_cluster_get_topic(a->cluster, name, false, &t, a->err);
+        if (rc == RW_OK) {
+            int64_t *ends = rw_arena_array(arena, (size_t)t->n_partitions, sizeof(*ends));
+            rc = rw_list_offsets(a->cluster, t, NULL, t->n_partitions, RW_OFFSET_LATEST, false,
+                                 ends, a->err);
+        }
+        if (rc == RW_OK || rw_cluster_backoff(a->cluster, attempt))
+            return rc;
     }
 }
 

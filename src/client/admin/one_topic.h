@@ -8,6 +8,8 @@
 /* Waits until the broker that is asked knows the topic, with so many partitions at least. */
 RW_MUST int rw_admin_await_topic(struct rw_admin *a, const char *name, int32_t partitions,
                                  enum rw_patience patience, struct rw_topic **ret_topic);
+/* Waits until the deadline for every partition to have a leader that serves it. */
+RW_MUST int rw_admin_await_leaders(struct rw_admin *a, const char *name, struct rw_arena *arena);
 /* The user may not describe it. Also true if that cannot be found out. */
 bool rw_admin_topic_is_hidden(struct rw_admin *a, struct rw_str name, struct rw_arena *arena);
 /* Deletes the records below `start`. */
