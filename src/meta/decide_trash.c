@@ -8,14 +8,17 @@
 #include "meta/restoring.h"
 #include "wire/error.h"
 
-#define PROTECTION_KEY "rollway.deletion.protected"
-
 /* ---- delete ---- */
+
+bool rw_settings_protect(const struct rw_pair *own, size_t n)
+{
+    return rw_str_is(rw_own_value(own, n, RW_STR_LIT(RW_PROTECTION_KEY)), "true");
+}
 
 const char *rw_topic_deletion_problem(const struct rw_meta_topic *t)
 {
-    return t && rw_str_is(rw_topic_own_value(t, RW_STR_LIT(PROTECTION_KEY)), "true")
-               ? "This topic is protected: set " PROTECTION_KEY "=false before you delete it"
+    return t && rw_settings_protect(t->configs, t->n_configs)
+               ? "This topic is protected: set " RW_PROTECTION_KEY "=false before you delete it"
                : NULL;
 }
 

@@ -19,6 +19,8 @@
 #define RW_TRASH_KEY     "rollway.trash"
 #define RW_UNDELETED_KEY "rollway.undeleted"
 
+#define RW_PROTECTION_KEY "rollway.deletion.protected"
+
 #define RW_NOT_IN_TRASH "No such deleted topic is kept"
 
 /* Beyond these, the oldest topics are erased early. Every shard's image holds the trash. */
@@ -33,6 +35,7 @@ struct rw_meta_topic **rw_meta_trash(const struct rw_meta *meta, struct rw_arena
 
 /* ---- decide_trash.c ---- */
 
+bool rw_settings_protect(const struct rw_pair *own, size_t n);
 /* Words that say why no client may delete the topic, or NULL. t may be NULL. */
 const char *rw_topic_deletion_problem(const struct rw_meta_topic *t);
 /* Adds what must precede the RemoveTopicRecord of a topic that is to be kept. RW_E_NOMEM. */

@@ -252,7 +252,7 @@ static void acknowledge_part(struct rw_machine *m, const struct rw_share_session
         part->error = RW_KERR_UNKNOWN_TOPIC_ID;
     else if (part->id.partition < 0 || part->id.partition >= t->n_partitions)
         part->error = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
-    if (part->n_acks > 0 && !q) {
+    if (part->n_acks > 0 && (!t || !q)) { /* a topic in the trash keeps its queues */
         part->ack_error = part->error ? part->error : RW_KERR_INVALID_RECORD_STATE;
     } else if (part->n_acks > 0) {
         part->ack_error = rw_share_acknowledge(m, q, s, part);

@@ -140,6 +140,9 @@ def _():
     text = "limits: [{prefix: a.*, partitions: 2}]\ntopics: [{name: a.new}]"
     told = b.rollway("apply", "--prune", "a.*", "--yes", "-", stdin=text, status=1)
     assert "POLICY_VIOLATION" in told and "applied 1 of 3" in told, told
+    b.configure("a.t", rollway_deletion_protected="true")
+    told = b.rollway("apply", "--prune", "a.*", "--yes", good, status=1)
+    assert "the plan has a conflict" in told, told
     same(["a.t"], b.topics())
 
 

@@ -3,7 +3,6 @@
 
 import glob
 import os
-import shutil
 import signal
 
 from kit import Broker, batch, errors, main, new_topic, same, scenario, stays, until, values
@@ -106,7 +105,7 @@ def _():
     b.create("t")
     b.write("t", ["old", "older"])
     with ailing(b, "/^rename", FAIL, [b.data + "/t-0"]):
-        b.delete("t")
+        b.delete("t", now=True)
         b.says("could not delete a log")
     b.create("t")
     same(0, b.write("t", ["new"]), "the first offset")
@@ -121,21 +120,22 @@ def _():
     folder = b.data + "/t-0"
     b.create("t")
     b.write("t", ["old", "older"])
-    shutil.copytree(folder, here("left"))
     b.delete("t")
     b.create("t")
     until(lambda: not os.path.exists(folder), "the folder stays")
     b.stop()
-    os.rename(here("left"), folder)
+    os.rename(*glob.glob(b.data + "/*.trash-delete"), folder)
     b.wrap = ["sh", "-c", 'until [ -e "$0" ]; do sleep 0.05; done; exec "$@"', here("go")]
     b.start(wait=False)
     with ailing(b, READS, FAIL, [folder + "/partition.metadata"]):
         write_file(here("go"), "")
         b.says("partition is offline")
-    until(lambda: glob.glob(folder + ".*-stray"), "the folder is not set aside")
     is_well(b)
     same(0, b.write("t", ["new"]), "the first offset")
     same(["new"], values(b.read("t")))
+    [aside] = glob.glob(folder + ".*-stray")
+    assert "older" in b.rollway("log", "dump", "--records", aside)
+    b.rollway("topic", "undelete", "t", "--as", "u", "--timeout", "1s", status=7)
 
 
 @scenario("a batch whose sync has failed is stored once when its producer sends it again")

@@ -67,7 +67,7 @@ def _():
         same(([], []), (b.open_logs(), b.directories()))
     same([("NONE", 0)], to_each(b, "t", [7]))
     same(["t-7"], b.directories())
-    b.delete("t")
+    b.delete("t", now=True)
     same([], b.directories())
 
 
@@ -189,7 +189,7 @@ def _():
     same([(lost, -1)] * 2, to_each(b, "t", [1, 2]))
     same(["t-0", "t-2"], sorted(b.directories()))
     same(2, b.log().count("directory of a partition is missing, or the newest of its files"))
-    b.delete("t")
+    b.delete("t", now=True)
     same([], b.directories())
 
 
@@ -275,7 +275,7 @@ def _():
         b.create(topic, n)
         same([("NONE", 0)] * n, to_each(b, topic, range(n)))
     b.restart()
-    b.delete(name)
+    b.delete(name, now=True)
     same(["other-0"], b.directories())
     with open(os.path.join(b.data, "recovery-point-offset-checkpoint")) as f:
         same(["other 0 1\n"], [line for line in f if line[0].isalpha()])

@@ -101,8 +101,8 @@ def _():
         if secret == "secret-one":
             b.delete("t")
     done = b.try_rollway("topic", "delete", "--now", "-y", "t")
-    same("erased topic t\n", done.stdout)
-    assert "deleted earlier" in done.stderr
+    same((7, "erased topic t\n"), (done.returncode, done.stdout))
+    assert "--now --id=" in done.stderr, done.stderr
     assert is_on_disk(b, b"secret-one") and not is_on_disk(b, b"secret-two")
     same("erased topic t\n", b.rollway("topic", "delete", "--now", "-y", "t"))
     assert not is_on_disk(b, b"secret-one")

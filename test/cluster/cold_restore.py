@@ -130,7 +130,7 @@ def _():
     drill.write("t", ["of the drill"])
     all_is_in(bucket, drill)
     mark = len(bucket.requests)
-    drill.delete("t")
+    drill.delete("t", now=True)
     until(lambda: bucket.since(mark, "DELETE"), "the drill's own objects stay")
     drill.stop()
     live.write("t", "d")

@@ -59,7 +59,7 @@ def _():
     same(made, values(c.read("t")))
     is_healthy(c)
     c.rollway("log", "compare", "t")
-    c.delete("t")
+    c.delete("t", now=True)
     until(lambda: not bucket.records(), "the objects of a deleted topic stay")
 
 

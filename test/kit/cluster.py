@@ -161,9 +161,9 @@ class Cluster(Topics):
         for i in range(len(replicas)):
             self.end(topic, i)
 
-    def delete(self, topic: str) -> None:
+    def delete(self, topic: str, now: bool = False) -> None:
         gone = ["UNKNOWN_TOPIC_OR_PARTITION"]
-        self.admin("DeleteTopics", 3, again=gone, topic_names=[topic], timeout_ms=15000)
+        self.admin("DeleteTopics", 4, again=gone, topic_names=[topic], timeout_ms=15000, erasure=now)
         until(lambda: not self.partitions(topic), f"{topic} is deleted, but still named")
 
     def configure(self, topic: str, **keys: Any) -> None:

@@ -147,10 +147,10 @@ class Requests:
         same(topic, got["name"])
         return NAMES[got["error_code"]]
 
-    def delete(self, topic: str | bytes) -> None:
+    def delete(self, topic: str | bytes, now: bool = False) -> None:
         """By its name or by its id. It has to succeed."""
         row = {"name": None, "name" if isinstance(topic, str) else "topic_id": topic}
-        got = self.ask("DeleteTopics", 6, topics=[row], timeout_ms=self.timeout_ms)
+        got = self.ask("DeleteTopics", 6, topics=[row], timeout_ms=self.timeout_ms, erasure=now)
         same(["NONE"], [NAMES[r["error_code"]] for r in got["responses"]], "DeleteTopics")
 
     def alter(self, kind: int, name: str, *changes: Any, **more: Any) -> tuple[str, str | None]:

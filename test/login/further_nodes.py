@@ -116,6 +116,19 @@ def _():
     same([], changed(before))
 
 
+@scenario("other machines are not added to a node that listens only on loopback")
+def _():
+    secure()
+    before = files()
+    assert "where m2 cannot reach it" in secure("m2", "m3", status=2)
+    same([], changed(before))
+    write(here("d/hosts"), "m1\n")
+    secure("--renew")
+    secure("m2", "m3")
+    for name in ("node-1/cluster.properties", "node-2/server.properties"):
+        assert b"m1:" in files()[name] and b"localhost" not in files()[name], files()[name]
+
+
 @scenario("a single node grows to three, and a fourth joins them")
 def _():
     secure("127.0.0.1", "--port", free_port(204), "--http-port", free_port(4))

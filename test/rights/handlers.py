@@ -16,7 +16,7 @@ def each(names, rights):
 
 # Lists that leave out what is hidden need nothing; acls.py looks into them.
 NEEDS = {
-    **each("DescribeCluster ListGroups ListTransactions", ""),
+    **each("DescribeCluster ListGroups ListTransactions ListDeletedTopics", ""),
     **each("CreateDelegationToken RenewDelegationToken ExpireDelegationToken", ""),
     "DescribeDelegationToken": "",
     **each("Metadata DescribeTopicPartitions ListOffsets OffsetForLeaderEpoch", "describe T"),
@@ -39,6 +39,7 @@ NEEDS = {
     "DescribeTransactions": "describe X",
     "CreateTopics": "create T",
     **each("DeleteRecords DeleteTopics", "delete T"),
+    "UndeleteTopic": "delete T, create T",
     "CreatePartitions": "alter T",
     "DescribeConfigs": "describe-configs T",
     **each("AlterConfigs IncrementalAlterConfigs", "alter-configs T"),
@@ -157,7 +158,7 @@ def _(b, topic_id):
             until(lambda: told("t") == told("nowhere"), f"{api} {version} tells them apart")
             hidden = told("t")
             names_it = "'t'" in hidden or repr(topic_id) in hidden
-            assert names_it or api.endswith("Heartbeat"), f"{api} {version}: {hidden}"
+            assert names_it or api.endswith(("Heartbeat", "UndeleteTopic")), f"{api} {version}: {hidden}"
             assert not ("'t'" in hidden and repr(topic_id) in hidden), f"{api} {version}: {hidden}"
     door.close()
 

@@ -17,6 +17,7 @@
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
 #include "log/repair/write_again.h"
+#include "meta/trash.h"
 
 enum {
     FIRST_PAUSE_US = 200000,
@@ -56,10 +57,11 @@ static bool may_pass(int code)
 static bool has_met_namesake(const struct rw_partition *p)
 {
     const struct rw_uuid id = p->work.other_id;
+    const struct rw_meta *meta = &p->shard->view->meta;
     return !rw_uuid_is_zero(id) && !rw_uuid_eq(id, p->topic_id) && !p->found.is_summarized &&
            p->part.end == 0 &&
-           (rw_config_broker(p->shard->config)->is_clustered ||
-            rw_meta_was_removed(&p->shard->view->meta, id));
+           (rw_config_broker(p->shard->config)->is_clustered || rw_meta_was_removed(meta, id) ||
+            rw_meta_trashed(meta, id));
 }
 
 static void try_later(struct rw_partition *p, int code)

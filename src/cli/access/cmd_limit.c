@@ -63,7 +63,11 @@ static int change_limits(struct rw_cli *cli, struct rw_cli_client *client, struc
     if (rc)
         return rw_cli_client_fail(client, rc);
     rw_results_begin(&results, client, "limits");
-    rw_results_add(&results, pattern, removes ? "removed" : "set", all.of->error, all.of->why);
+    rw_results_add(&results, pattern,
+                   !removes       ? "set"
+                   : keeps_others ? "changed"
+                                  : "removed",
+                   all.of->error, all.of->why);
     return rw_results_end(&results);
 }
 

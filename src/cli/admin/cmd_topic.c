@@ -165,7 +165,7 @@ const struct rw_command rw_cmd_topic_create = {
 
 static const struct rw_option delete_options[] = {
     {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression", NULL},
-    {"now", 0, RW_OPT_FLAG, NULL, "erase at once, also a topic that was deleted before", NULL},
+    {"now", 0, RW_OPT_FLAG, NULL, "erase at once; a TOPIC may have been deleted before", NULL},
     {"id", 0, RW_OPT_STRING, "ID", "with --now: only the deleted topic with this id", NULL},
     {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask for confirmation", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};

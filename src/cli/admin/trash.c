@@ -5,6 +5,7 @@
 #include "base/datetime.h"
 #include "cli/admin/results.h"
 #include "cli/commands.h"
+#include "cli/omission.h"
 #include "cli/table.h"
 #include "client/admin/one_topic.h"
 #include "wire/error.h"
@@ -120,6 +121,17 @@ static int add_outcomes(struct rw_results *results, struct rw_admin_request requ
     return rc;
 }
 
+/* Running the command again would not help while a producer creates the topic each time. */
+static void report_kept(struct rw_cli *cli, const char *name, struct rw_uuid id,
+                        struct rw_arena *arena)
+{
+    char text[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(id, text);
+    rw_cli_omit(
+        cli, rw_arena_printf(arena, "rollway topic delete --now --id=%s %s erases it", text, name),
+        "an earlier deleted topic %s is still kept", name);
+}
+
 /* A name stands for the existing topic if there is one. An earlier topic of that name may be the
  * one that the user is making room for. */
 int rw_cli_erase_topics(struct rw_cli_client *c, const struct rw_name_list *names,
@@ -152,11 +164,8 @@ int rw_cli_erase_topics(struct rw_cli_client *c, const struct rw_name_list *name
         if (n_ids == n_before && !rw_uuid_is_zero(only))
             return rw_cli_fail(c->cli, RW_EXIT_NOT_FOUND, LIST_HINT,
                                "no deleted topic %s has this id", names->v[i]);
-        if (n_ids > n_before && !means_deleted)
-            rw_cli_note(c->cli,
-                        "%s was also deleted earlier, and those records are still kept; run this "
-                        "command again to erase them",
-                        names->v[i]);
+        for (int32_t k = n_before; k < n_ids && !means_deleted; k++)
+            report_kept(c->cli, names->v[i], ids[k], arena);
         if (n_ids == n_before || !means_deleted) {
             n_ids = n_before;
             existing[n_existing++] = rw_str(names->v[i]);
@@ -177,6 +186,12 @@ static const char *hint_for(int16_t error)
 {
     if (error == RW_KERR_TOPIC_ALREADY_EXISTS)
         return "a client may have created it again; choose another name with --as";
+    if (error == RW_KERR_POLICY_VIOLATION)
+        return "choose another prefix with --as, or ask an administrator to lift the limit until "
+               "the topic is undeleted and changed";
+    if (error == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
+        return "this needs Delete on the old name and Create on the new one, and with --as also "
+               "Read on the old name";
     return error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION ? LIST_HINT
            : error == RW_KERR_INVALID_REQUEST          ? LIST_HINT ", with the ids for --id"
                                                        : NULL;

@@ -1,6 +1,8 @@
 /* See plan.h. */
 #include "cli/declared/plan.h"
 
+#include "meta/trash.h"
+
 struct planner {
     struct rw_arena *arena;
     struct rw_patterns prune;
@@ -63,6 +65,12 @@ static void plan_deletion(struct planner *p, const struct rw_item *was)
     const size_t removals = p->plan.n_removals + 1;
     find_differences(p, &s, was->values, (struct rw_pairs){0}, true);
     p->plan.n_removals = removals;
+    if (was->section == RW_SECTION_TOPICS && rw_settings_protect(was->values.at, was->values.n)) {
+        s = (struct rw_step){
+            RW_STEP_CONFLICT, was, .was = was,
+            .conflict = "it is protected from deletion: declare it, or unset " RW_PROTECTION_KEY};
+        p->plan.n_conflicts++;
+    }
     p->plan.steps[p->plan.n++] = s;
 }
 

@@ -108,7 +108,7 @@ static void ask_metadata(const struct rw_inventory *inv, const struct rw_meta *m
     const struct rw_meta_partition *p = t ? rw_meta_partition(meta, t->id, log->partition) : NULL;
     facts->summary_end = t ? rw_inventory_summary_end(inv, t->id, log->partition) : 0;
     found->claim = p && has_whole_replica(p, inv->node_id) ? RW_CLAIM_HERE : RW_CLAIM_NOT_HERE;
-    found->may_have_namesake = meta->n_removed > 0;
+    found->may_have_namesake = meta->n_removed > 0 || meta->trash.n > 0;
 }
 
 int rw_absent_report(struct rw_cli *cli, const struct rw_inventory *inv, bool has_metadata,

@@ -3,6 +3,7 @@
  * and named nodes that lack a file get it again. No settings file is replaced, and the CA never is.
  */
 #include <strings.h>
+#include "base/loopback.h"
 #include "cli/secure/directory.h"
 #include "os/os.h"
 #include "tls/web.h"
@@ -97,6 +98,14 @@ static int plan_settings(struct rw_securing *s, int known, struct rw_secure_mode
         if (s->changes[node] == RW_SECURE_SET_UP && !s->plan.racks[node])
             return rw_cli_usage(s->cli, "node %d has a rack, so name %s with a --rack too",
                                 model->node + 1, s->plan.hosts[node]);
+    for (int node = known; node < s->plan.n; node++)
+        if (rw_host_is_loopback(s->plan.hosts[0]) && !rw_host_is_loopback(s->plan.hosts[node]))
+            return rw_cli_fail(s->cli, RW_EXIT_USAGE,
+                               model->quorum ? "use --dir to set up a new cluster with host names"
+                                             : "write its machine's name into the file \"hosts\", "
+                                               "run `rollway secure --renew`, and try again",
+                               "node 1 listens only on %s, where %s cannot reach it",
+                               s->plan.hosts[0], s->plan.hosts[node]);
     rw_secure_plan_like(model, &s->arena, &s->plan);
     s->grows = !model->quorum;
     return rw_secure_read_layout(s->cli, &s->plan);
