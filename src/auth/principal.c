@@ -9,8 +9,7 @@
 bool rw_principal_is_same(const struct rw_principal *a, const struct rw_principal *b)
 {
     return strcmp(rw_principal_name(a), rw_principal_name(b)) == 0 &&
-           memcmp(a->ip, b->ip, sizeof(a->ip)) == 0 &&
-           rw_text_compare(rw_str(a->groups), rw_str(b->groups)) == 0;
+           memcmp(a->ip, b->ip, sizeof(a->ip)) == 0 && rw_str_is(rw_str(a->groups), b->groups);
 }
 
 /* ---- copies ---- */

@@ -45,7 +45,7 @@ static bool add_name(struct name_list *list, const struct rw_json_value *v, stru
     const char *name = rw_jwt_text(v, arena);
     if (name && !*name)
         return true;
-    if (!rw_user_name_is_valid(rw_str(name)) || list->n == RW_GROUPS_MAX)
+    if (!name || !rw_user_name_is_valid(rw_str(name)) || list->n == RW_GROUPS_MAX)
         return false;
     list->names[list->n++] = name;
     list->bytes += strlen(name) + 1;

@@ -162,6 +162,7 @@ int rw_oidc_begin(const struct rw_oidc_flow *f, const char **ret_url, struct rw_
     rw_web_add_field(&fields, "code_challenge", d.challenge);
     rw_web_add_field(&fields, "code_challenge_method", "S256");
     const char *query = keep_text(f, &fields), *to = p.authorization_url;
+    RW_ASSERT(to);
     *ret_url =
         query ? rw_arena_printf(f->arena, "%s%c%s", to, strchr(to, '?') ? '&' : '?', query) : NULL;
     return *ret_url ? RW_OK : out_of_memory(ret_err);

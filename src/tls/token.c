@@ -53,7 +53,7 @@ void rw_token_cache_free(struct rw_token_cache *cache)
 
 static bool is_same_text(const char *a, const char *b)
 {
-    return rw_text_compare(rw_str(a), rw_str(b)) == 0;
+    return rw_str_is(rw_str(a), b);
 }
 
 bool rw_token_is_shared(const struct rw_sasl_login *a, const struct rw_sasl_login *b)

@@ -1,4 +1,5 @@
 /* A Fetch without a session: its partitions become items and rows that live in its arena. */
+#include "base/assert.h"
 #include "base/same.h"
 #include "broker/api/fetch.h"
 
@@ -67,6 +68,7 @@ static bool list_partition(struct listing *l, const struct rw_fetch_request_part
     f->has_errors |= topic.error != 0;
     if (topic.error)
         return true;
+    RW_ASSERT(topic.meta);
     struct rw_fetch_item *item = rw_arena_zalloc(&f->fan.req->arena, sizeof(*item));
     if (!item)
         return false;

@@ -103,7 +103,7 @@ bool rw_login_succeed(struct rw_login *l, const char *user, const char *groups, 
 {
     if (!l->user && groups)
         l->conn->principal.groups = l->groups = rw_strdup(groups);
-    if (rw_text_compare(rw_str(l->groups), rw_str(groups)) != 0)
+    if (!rw_str_is(rw_str(l->groups), groups))
         return false;
     if (!l->user)
         l->conn->principal.name = l->user = rw_strdup(user);

@@ -203,6 +203,17 @@ static void turn_away(struct rw_http_login *l, int status, const char *why)
     rw_audit_refused_login(l->credentials.shard, &l->credentials.peer, NULL, "http", why);
 }
 
+static void identify_by_connection(struct rw_http_login *l, enum rw_http_guard guard,
+                                   const struct rw_http_request *r, const struct rw_sock *sock)
+{
+    if (sock && sock->user) {
+        if (!(l->who.name = rw_arena_cstr(&l->credentials.arena, rw_str(sock->user))))
+            refuse_login(l, 503, "out of memory");
+    } else if (!admits_anonymous(l, guard, r)) {
+        turn_away(l, 401, LOG_IN);
+    }
+}
+
 static void identify(struct rw_http_login *l, enum rw_http_guard guard,
                      const struct rw_http_request *r, const struct rw_sock *sock)
 {
@@ -225,13 +236,8 @@ static void identify(struct rw_http_login *l, enum rw_http_guard guard,
         refuse_login(l, 503, RW_HTTP_NOT_SERVING);
     } else if (r->authorization[0]) {
         check_header(l, r->authorization);
-    } else if (take_session(l, r)) {
-        return;
-    } else if (sock && sock->user) {
-        if (!(l->who.name = rw_arena_cstr(&l->credentials.arena, rw_str(sock->user))))
-            refuse_login(l, 503, "out of memory");
-    } else if (!admits_anonymous(l, guard, r)) {
-        turn_away(l, 401, LOG_IN);
+    } else if (!take_session(l, r)) {
+        identify_by_connection(l, guard, r, sock);
     }
 }
 
