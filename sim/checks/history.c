@@ -73,10 +73,13 @@ struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id
 
 struct rw_sim_history *rw_sim_history_find(enum rw_sim_topic topic, int32_t index)
 {
-    struct rw_sim_history *h = all.histories;
-    while (h && (h->topic != topic || h->index != index))
-        h = h->next;
-    return h;
+    struct rw_sim_history *found = NULL;
+    /* An undeleted topic is older than its namesakes, but its leader epochs go on above theirs. */
+    for (struct rw_sim_history *h = all.histories; h; h = h->next)
+        if (h->topic == topic && h->index == index &&
+            (!found || h->state.leader_epoch > found->state.leader_epoch))
+            found = h;
+    return found;
 }
 
 struct rw_sim_history *rw_sim_history_in(const char *dir)

@@ -102,17 +102,18 @@ void rw_partition_wait_for_room(struct rw_partition *p, int code)
     rw_partitions_retry_in(ps, AGAIN_US);
 }
 
-static void queue_to_open(struct rw_partition *p)
+void rw_partition_queue_to_open(struct rw_partition *p)
 {
     struct rw_partitions *ps = p->shard->partitions;
     rw_list_remove(&p->link);
     RW_TELL_LISTENERS(p, working);
     const bool must_recover = rw_partition_is_unrecovered(p) || p->part.offline;
-    if (p->trash.awaits_offsets ? !rw_untrash_may_begin(p)
-                                : !must_recover && !p->files.exist && !rw_tidy_for(p)) {
+    const bool reads_note = p->trash.awaits_offsets && !p->trash.note_error;
+    if (reads_note ? !rw_untrash_may_begin(p)
+                   : !must_recover && !p->files.exist && !rw_tidy_for(p)) {
         rw_list_push(&ps->no_room, &p->link);
         rw_partitions_retry_in(ps, SOON_US);
-    } else if (p->trash.awaits_offsets) {
+    } else if (reads_note) {
         rw_untrash_begin(p);
     } else if (must_recover) {
         rw_list_push(&ps->to_recover, &p->link);
@@ -174,6 +175,7 @@ static void open_done(struct rw_job *job)
 static void recovery_done(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
+    p->trash.note_error = RW_OK;
     p->shard->partitions->recovering_now--;
     recover_some(p->shard->partitions);
     if (p->part.offline)
@@ -427,7 +429,7 @@ void rw_partition_files_step(struct rw_partition *p, enum rw_files_event event)
     case RW_FILES_WAIT:
         break;
     case RW_FILES_QUEUE:
-        queue_to_open(p);
+        rw_partition_queue_to_open(p);
         break;
     case RW_FILES_BEGIN_OPEN:
         begin_open(p);

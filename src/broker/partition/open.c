@@ -154,7 +154,7 @@ static void try_open(struct rw_partition *p)
     p->work.has_former =
         p->found.has_replicas && rw_log_has_former(p->shard->env, p->dir, p->topic_id);
     p->work.other_id = (struct rw_uuid){0};
-    p->work.code = p->trash.is_to_move_back ? rw_untrash_move_back(p) : RW_OK;
+    p->work.code = p->trash.is_to_move_back ? rw_untrash_move_back(p) : p->trash.note_error;
     if (p->work.code == RW_OK)
         p->work.code = check_files(p);
     if (p->work.code == RW_OK)

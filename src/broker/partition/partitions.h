@@ -156,6 +156,7 @@ struct rw_partition {
     } damage;
     struct {
         bool awaits_offsets;  /* they are in the note of a log in the trash */
+        int note_error;       /* the next open fails with it, which takes the log offline */
         bool is_to_move_back; /* by the job that opens it */
         int32_t undeleted_epoch;
         struct rw_link link; /* on its way to the trash */

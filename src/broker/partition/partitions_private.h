@@ -133,6 +133,8 @@ static inline bool rw_partition_is_unrecovered(const struct rw_partition *p)
 }
 /* For struct rw_part_event, by the log or its summary. */
 int32_t rw_partition_agree_from(const struct rw_partition *p);
+/* In the state RW_FILES_QUEUED: takes the next step toward opening the log. */
+void rw_partition_queue_to_open(struct rw_partition *p);
 /* Takes the open log from the shard, for a job. */
 void rw_partition_hand_over(struct rw_partition *p);
 /* The job has left it open. */

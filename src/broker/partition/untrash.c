@@ -14,6 +14,7 @@ struct untrashing {
     struct rw_checkpoint_wait checkpoints;
     struct rw_trash_note note;
     int code; /* RW_E_NOT_FOUND: it has no log */
+    bool has_log;
 };
 
 static int find_trash(const struct rw_partition *p, struct rw_path *ret_path)
@@ -43,6 +44,7 @@ static void read_note(struct rw_partition_job *job)
         if (u->code == RW_OK ? !rw_uuid_eq(id, p->topic_id) : u->code == RW_E_CORRUPT)
             u->code = RW_E_NOT_FOUND;
     }
+    u->has_log = u->code == RW_OK;
     const int rc = u->code ? RW_OK : rw_trash_note_read(env, dir, &u->note);
     if (rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT)
         rw_diag(env->diag, RW_WARN, "partition",
@@ -60,6 +62,8 @@ static void go_on_opening(struct rw_partition *p, int code)
     p->work.code = code;
     if (code)
         rw_partition_wait_for_room(p, code);
+    else if (p->part.offline || p->trash.note_error)
+        rw_partition_queue_to_open(p);
     else
         rw_partition_files_step(p, RW_FILES_DEQUEUE);
 }
@@ -92,7 +96,13 @@ static void note_read(struct rw_partition_job *job)
         rw_checkpoint_all(p->shard, &u->checkpoints);
         return;
     }
+    const bool has_failed = (u->has_log || p->part.offline) && !rw_is_shortage(code);
     rw_free(u);
+    if (has_failed) { /* an election does not wait for a failed log */
+        p->trash.note_error = code;
+        go_on_opening(p, RW_OK);
+        return;
+    }
     if (code == RW_E_NOT_FOUND && !rw_partition_is_leaving(p)) {
         p->trash.awaits_offsets = false;
         rw_partition_lacks_files(p, rw_trash_forget(p->shard, p->topic_id, p->index));
