@@ -459,7 +459,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     struct rw_sim_replica *seen = &h->replicas[n->id];
     /* Its leader counts on what it had, until it hears of the loss or of the hole. */
     if (disk_may_lie(n) &&
-        (seen->incarnation != n->incarnation || part->has_hole || part->has_lost) &&
+        (seen->incarnation != n->incarnation || part->has_hole || part->has_lost ||
+         part->has_lost_outside) &&
         seen->durable > seen->promised)
         seen->promised = seen->durable;
     if (seen->incarnation != n->incarnation) {

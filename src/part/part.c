@@ -107,7 +107,7 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
         p->high_watermark =
             rw_max(rw_min(p->high_watermark, rw_part_mark(p, RW_MARK_DURABLE)), p->start);
     p->has_lost |= p->has_lost_outside && !e->is_outside;
-    p->has_lost_outside &= same_epoch && e->is_outside;
+    p->has_lost_outside &= same_epoch && (e->is_outside || e->is_doubted);
     /* The last leader may have acknowledged any of its records. */
     if (e->role != p->role)
         p->acknowledged = p->end;
@@ -344,7 +344,8 @@ static void review_log(struct rw_part *p)
      * watermark of a new leader may be too low for that. */
     const bool is_trusted = p->role != RW_PART_NONE && !p->is_doubted && !rw_part_is_short(p);
     p->was_short = (p->was_short || p->has_lost) && !is_given_up && !is_trusted;
-    p->has_lost_outside |= p->has_lost && p->is_outside && p->role == RW_PART_FOLLOWER;
+    p->has_lost_outside |=
+        p->has_lost && (p->is_outside || p->is_doubted) && p->role == RW_PART_FOLLOWER;
     p->has_lost &= !is_given_up && !p->is_doubted;
     p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->local_start == p->end));
 }

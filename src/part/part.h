@@ -57,7 +57,8 @@ struct rw_part {
     bool awaits_others; /* there are candidates that are not in sync */
     bool is_filling;    /* its log was empty, and it has not been a candidate since */
     bool has_lost;      /* records that were durable, and the controller does not doubt it yet */
-    /* It lost records as no candidate, but its leader may already have added it to the ISR. */
+    /* It lost records as no candidate or a doubted one, but may already be on its way into the ISR.
+     */
     bool has_lost_outside;
     bool was_short; /* it lost some, and may still lack them; stored with the log */
     bool has_hole;  /* before its end, which only a new copy of the log can mend */

@@ -305,6 +305,17 @@ static void test_a_replica_that_is_added_for_records_that_it_has_lost_is_short(v
     }
 }
 
+static void test_a_doubted_replica_that_is_added_for_records_that_it_has_lost_is_short(void **state)
+{
+    (void)state;
+    struct rw_part p = restarted((struct rw_part_event){.high_watermark = 10});
+    assign(&p, (struct rw_part_event){.role = RW_PART_FOLLOWER, .is_doubted = true});
+    step(&p, (struct rw_part_event){RW_PART_CUT, .end = 15, .has_lost = true});
+    assert_false(rw_part_is_short(&p));
+    assign(&p, (struct rw_part_event){.role = RW_PART_FOLLOWER});
+    assert_true(rw_part_is_short(&p));
+}
+
 static void test_a_log_is_being_filled_across_a_restart(void **state)
 {
     (void)state;
@@ -506,6 +517,8 @@ int main(void)
         cmocka_unit_test(test_a_short_log_stays_so_until_nobody_counts_on_it),
         cmocka_unit_test(test_a_loss_is_remembered_until_the_replica_is_trusted_or_no_candidate),
         cmocka_unit_test(test_a_replica_that_is_added_for_records_that_it_has_lost_is_short),
+        cmocka_unit_test(
+            test_a_doubted_replica_that_is_added_for_records_that_it_has_lost_is_short),
         cmocka_unit_test(test_a_log_is_being_filled_across_a_restart),
         cmocka_unit_test(test_a_candidate_is_short_while_it_is_copied_again),
         cmocka_unit_test(test_a_follower_checkpoints_only_what_it_has_synced),
