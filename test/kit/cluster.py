@@ -163,7 +163,8 @@ class Cluster(Topics):
 
     def delete(self, topic: str, now: bool = False) -> None:
         gone = ["UNKNOWN_TOPIC_OR_PARTITION"]
-        self.admin("DeleteTopics", 4, again=gone, topic_names=[topic], timeout_ms=15000, erasure=now)
+        fields: dict[str, Any] = {"topic_names": [topic], "timeout_ms": 15000, "erasure": now}
+        self.admin("DeleteTopics", 4, again=gone, **fields)
         until(lambda: not self.partitions(topic), f"{topic} is deleted, but still named")
 
     def configure(self, topic: str, **keys: Any) -> None:

@@ -158,7 +158,8 @@ def _(b, topic_id):
             until(lambda: told("t") == told("nowhere"), f"{api} {version} tells them apart")
             hidden = told("t")
             names_it = "'t'" in hidden or repr(topic_id) in hidden
-            assert names_it or api.endswith(("Heartbeat", "UndeleteTopic")), f"{api} {version}: {hidden}"
+            has_no_name = api.endswith(("Heartbeat", "UndeleteTopic"))
+            assert names_it or has_no_name, f"{api} {version}: {hidden}"
             assert not ("'t'" in hidden and repr(topic_id) in hidden), f"{api} {version}: {hidden}"
     door.close()
 
