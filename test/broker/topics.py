@@ -49,7 +49,7 @@ def _():
     broker.stop()
     shutil.copytree(os.path.join(data, name + "-0"), os.path.join(broker.dir, "kept"))
     broker.start()
-    broker.delete(name)
+    broker.delete(name, now=True)
     broker.stop(signal.SIGKILL)
     shutil.move(os.path.join(broker.dir, "kept"), os.path.join(data, name + "-0"))
     os.mkdir(os.path.join(data, "stranger-0"))

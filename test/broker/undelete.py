@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Deleted topics are kept, undeleted and erased: undelete.py ROLLWAY"""
 
+import contextlib
 import glob
 import json
 import os
@@ -31,7 +32,10 @@ def in_trash(b):
 
 
 def is_on_disk(b, text):
-    return any(text in p.read_bytes() for p in pathlib.Path(b.data).rglob("*") if p.is_file())
+    while True:
+        with contextlib.suppress(FileNotFoundError):  # the broker has renamed or removed it
+            paths = pathlib.Path(b.data).rglob("*")
+            return any(text in p.read_bytes() for p in paths if p.is_file())
 
 
 def commit_offset(b, topic, offset):
@@ -121,9 +125,9 @@ def _():
         commit_offset(b, name, 1)
         b.delete(name)
     assert not is_on_disk(b, b"record of zero") and not is_on_disk(b, b"record of as-kafka")
-    until(lambda: len(in_trash(b)) == 1, "the topic stays")
-    same(["kept"], [t["topic"] for t in deleted(b)])
-    assert is_on_disk(b, b"record of kept") and not is_on_disk(b, b"record of soon")
+    until(lambda: [t["topic"] for t in deleted(b)] == ["kept"], "the topic stays")
+    until(lambda: not is_on_disk(b, b"record of soon"), "its files stay")
+    assert is_on_disk(b, b"record of kept")
     b.create("soon")
     same({0: -1}, b.committed("g", "soon", [0]))
 
