@@ -48,17 +48,17 @@ def small_closed_logs(n, *settings):
 
 @scenario("searches, consumers and lag read small logs without opening them")
 def _():
-    b, lines = small_closed_logs(100)
+    b, lines = small_closed_logs(100, f"rollway.log.idle.ms={HOUR_MS}")
     same(lines, sorted(r["line"] for r in b.search("*")))
     same(300, b.search("* | count")[0]["count"])
     same(["7-0", "7-1", "7-2"], sorted(b.rollway("search", "--plain", "-C1", '"7-1"').split()[-3:]))
     same(lines, sorted(b.rollway("consume", "-e", "app-logs").split()))
     b.rollway("group", "reset", "g", "--topic", "app-logs", "--to", "1")
     same(200, json.loads(b.rollway("group", "list", "--json"))[0]["lag"])
-    same([], open_logs(b))
     same([(1, 2)], [one[:2] for one in batches(b.fetch_batches("app-logs", 5, 2)[1])])
     same([(0, 0)], [one[:2] for one in batches(b.fetch_batches("app-logs", 5, 0, limit=1)[1])])
-    same([], open_logs(b))
+    # The broker reads for the group's lag from time to time. A log that was opened would stay open.
+    until(lambda: not open_logs(b), "a log was opened")
 
 
 @scenario("a small log shows no deleted records while it is closed, and new ones once it is open")
