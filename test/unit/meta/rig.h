@@ -109,21 +109,22 @@ static inline void rig_deinit(struct rig *r)
     rw_arena_deinit(&r->arena);
 }
 
-/* Commits what was decided: through the stored form, as the broker does. */
+/* Commits what was decided: through the stored form, as the broker does. The records may point into
+ * the image, so all are encoded before the first is applied. */
 static inline int rig_commit(struct rig *r)
 {
-    int rc = RW_OK;
+    struct rw_buf *stored = rw_arena_zalloc(&r->arena, (r->list.n + 1) * sizeof(*stored));
+    int rc = stored ? RW_OK : RW_E_NOMEM;
     r->delta.n = 0;
-    for (size_t i = 0; i < r->list.n && rc == RW_OK; i++) {
-        struct rw_buf bytes;
+    for (size_t i = 0; i < r->list.n && rc == RW_OK; i++)
+        rc = rw_meta_record_encode(&r->list.items[i], &stored[i]);
+    for (size_t i = 0; i < r->list.n && stored; i++) {
         struct rw_meta_record record;
-        rw_buf_init(&bytes);
-        rc = rw_meta_record_encode(&r->list.items[i], &bytes);
         if (rc == RW_OK)
-            rc = rw_meta_record_decode(rw_slice(bytes.p, bytes.n), &r->arena, &record);
+            rc = rw_meta_record_decode(rw_slice(stored[i].p, stored[i].n), &r->arena, &record);
         if (rc == RW_OK)
             rc = rw_meta_apply(&r->meta, record.type, record.m, &r->delta);
-        rw_buf_deinit(&bytes);
+        rw_buf_deinit(&stored[i]);
     }
     r->list.n = 0;
     return rc;
