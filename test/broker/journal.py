@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 """The journal in the real broker: journal.py ROLLWAY. Speaks TAP."""
 
+import contextlib
 import glob
 import os
+import pathlib
 import shutil
 import struct
+import threading
 
 from kit import Broker, main, rollway, same, scenario, try_rollway, until
 from kit.ailments import FAIL, SYNCS, ailing
 from kit.group_requests import commit
-from kit.kwire import crc32c
+from kit.kwire import batch, crc32c
+from kit.requests import Connection, produce_request
 
 GROUPS = ["a", "b", "c"]  # one in each partition
 SETTINGS = ("rollway.shards=1", "offsets.topic.num.partitions=3", "rollway.log.idle.ms=3600000",
@@ -62,10 +66,10 @@ def pause_with_entries(b):
 
 def take_from_logs(b, found):
     folders = []
-    for partition, batch in found:
+    for partition, data in found:
         folders.append("%s/__consumer_offsets-%d" % (b.data, partition))
         with open("%s/%020d.log" % (folders[-1], 0), "r+b") as log:
-            if (at := log.read().find(batch)) >= 0:
+            if (at := log.read().find(data)) >= 0:
                 log.truncate(at)
     return folders
 
@@ -164,6 +168,37 @@ def _():
     assert len(journals(b)) <= 2, journals(b)
     b.resume()
     until(lambda: not journals(b), "the journal is deleted")
+
+
+@scenario("an erased topic's records leave the files of a journal that never rests")
+def _():
+    def journal_has_secret():
+        with contextlib.suppress(FileNotFoundError):  # recycled meanwhile
+            return any(b"secret" in pathlib.Path(path).read_bytes() for path in journals(b))
+        return None
+
+    def write_secrets():
+        for _ in range(100):  # further into the file than the small records ever reach
+            b.produce_all("s", {p: ["secret" * 2000] for p in range(4)})
+        return journal_has_secret()
+
+    def write_on():
+        with Connection(b.port) as c:
+            while not done.is_set():
+                c.ask("Produce", 9, **produce_request("t", {p: batch([b"x"]) for p in range(4)}))
+
+    b, done = Broker(*SETTINGS), threading.Event()
+    b.create("t", 4)
+    b.create("s", 4)
+    writer = threading.Thread(target=write_on)
+    writer.start()
+    try:
+        until(write_secrets, "the journal is not used")
+        b.delete("s", now=True)
+        until(lambda: journal_has_secret() is False, "the journal keeps the records")
+    finally:
+        done.set()
+        writer.join()
 
 
 @scenario("a log that cannot be synced keeps its entries for the next start, and stops no other")

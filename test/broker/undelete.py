@@ -31,11 +31,17 @@ def in_trash(b):
     return glob.glob(b.data + "/*.trash-delete")
 
 
-def is_on_disk(b, text):
+def files_with(b, text):
     while True:
         with contextlib.suppress(FileNotFoundError):  # the broker has renamed or removed it
             paths = pathlib.Path(b.data).rglob("*")
-            return any(text in p.read_bytes() for p in paths if p.is_file())
+            return [p.name for p in paths if p.is_file() and text in p.read_bytes()]
+
+
+def demand_erased(b, text):
+    """The log goes before the answer. The journal keeps its copy for some seconds."""
+    same([], [name for name in files_with(b, text) if not name.startswith("rollway-journal-")])
+    until(lambda: not files_with(b, text), "the journal keeps a record")
 
 
 def commit_offset(b, topic, offset):
@@ -107,9 +113,10 @@ def _():
     done = b.try_rollway("topic", "delete", "--now", "-y", "t")
     same((7, "erased topic t\n"), (done.returncode, done.stdout))
     assert "--now --id=" in done.stderr, done.stderr
-    assert is_on_disk(b, b"secret-one") and not is_on_disk(b, b"secret-two")
+    demand_erased(b, b"secret-two")
+    assert files_with(b, b"secret-one")
     same("erased topic t\n", b.rollway("topic", "delete", "--now", "-y", "t"))
-    assert not is_on_disk(b, b"secret-one")
+    demand_erased(b, b"secret-one")
     same([], deleted(b))
     b.rollway("topic", "delete", "--now", "-y", "t", status=5)
 
@@ -124,10 +131,11 @@ def _():
         b.write(name, ["record of " + name])
         commit_offset(b, name, 1)
         b.delete(name)
-    assert not is_on_disk(b, b"record of zero") and not is_on_disk(b, b"record of as-kafka")
+    demand_erased(b, b"record of zero")
+    demand_erased(b, b"record of as-kafka")
     until(lambda: [t["topic"] for t in deleted(b)] == ["kept"], "the topic stays")
-    until(lambda: not is_on_disk(b, b"record of soon"), "its files stay")
-    assert is_on_disk(b, b"record of kept")
+    until(lambda: not files_with(b, b"record of soon"), "its files stay")
+    assert files_with(b, b"record of kept")
     b.create("soon")
     same({0: -1}, b.committed("g", "soon", [0]))
 

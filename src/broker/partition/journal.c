@@ -120,12 +120,17 @@ static void hurry(struct rw_journal_shard *js, uint64_t generation)
     rw_journal_unlock(js->journal);
 }
 
-/* A replica that moves away may come back, to a log that these entries do not fit. */
 void rw_journal_note_deleted(struct rw_partition *p)
 {
     struct rw_journal_shard *js = rw_journal_of(p->shard);
-    if (p->files.fate == RW_FATE_STAY || p->files.fate == RW_FATE_CLOSE ||
-        !rw_config_broker(p->shard->config)->is_clustered ||
+    if (p->files.fate == RW_FATE_STAY || p->files.fate == RW_FATE_CLOSE || !p->journal.generation)
+        return;
+    /* A recycled file keeps its bytes, so either file may have the records, however old. */
+    rw_journal_lock(js->journal);
+    js->journal->last_to_delete = js->journal->current + 1;
+    rw_journal_unlock(js->journal);
+    /* A replica that moves away may come back, to a log that these entries do not fit. */
+    if (!rw_config_broker(p->shard->config)->is_clustered ||
         p->journal.generation <= js->left_generation)
         return;
     js->left_generation = p->journal.generation;

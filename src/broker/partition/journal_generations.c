@@ -84,7 +84,8 @@ static void erase_generation(struct rw_job *job)
     struct rw_generation *g = &j->generations[rw_journal_closed(j) % 2],
                          *current = &j->generations[j->current % 2];
     const bool is_idle = current->holders == 0;
-    const bool deletes = is_idle || g->has_failed || js->erasing.code;
+    const bool deletes =
+        is_idle || g->has_failed || js->erasing.code || rw_journal_closed(j) <= j->last_to_delete;
     if (is_idle) {
         const struct rw_journal_file unused = current->file;
         current->file = spare;

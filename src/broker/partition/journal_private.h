@@ -79,8 +79,9 @@ struct rw_journal {
     _Atomic int64_t paused_until_us;
     _Atomic uint64_t erased; /* [L] to change. Generations are numbered from 1 */
     /* [L] */
-    uint64_t current; /* erased + 1, or erased + 2 while one is closed */
-    uint64_t wanted;  /* somebody waits until this one is erased */
+    uint64_t current;        /* erased + 1, or erased + 2 while one is closed */
+    uint64_t wanted;         /* somebody waits until this one is erased */
+    uint64_t last_to_delete; /* the files of generations up to this one are not recycled */
     enum rw_journal_pace pace;
     bool is_writing;      /* a job for the rounds is submitted or runs */
     struct rw_link queue; /* rounds */
