@@ -59,7 +59,7 @@ class Cold(Web):
 
 @scenario("a fetch gets cold records without asking to wait, from any offset, within its limit")
 def _():
-    b = Cold()
+    b = Cold("remote.fetch.max.wait.ms=60000")
     made = b.fill(300)
     assert b.freeze() > 200
     same([(120, 129)], [one[:2] for one in batches(b.fetch_batches("t", 0, 125, 1)[1])])

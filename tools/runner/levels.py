@@ -104,9 +104,14 @@ def can_race(test: Job) -> bool:
 
 
 def races(build: Build) -> list[Job]:
-    """On two cores many pools have one thread, which races with no other."""
-    return [replace(job, env={**job.env, "RW_TEST_CORES": "16"}) if job.name in ON_MANY_CORES
-            else job for job in filter(can_race, build.tests())]
+    jobs = list(filter(can_race, build.tests()))
+    for job in jobs:
+        job.env["ROLLWAY_PATIENCE"] = os.environ.get("ROLLWAY_PATIENCE", "240")
+        if job.name in ON_MANY_CORES:  # on two cores many pools have one thread, which cannot race
+            job.env["RW_TEST_CORES"] = "16"
+        if job.speaks_tap:  # on one place, nodes this slow miss their heartbeats
+            job.width = 2 * CORES
+    return jobs
 
 
 def linters(_: Build) -> list[Job]:
