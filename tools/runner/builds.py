@@ -61,7 +61,7 @@ class Build:
             job.width = 4 * CORES  # on one place, its TLS clients and nodes miss their timeouts
         if job.name.startswith((*DETERMINISTIC, "simulation/")):
             job.lane, job.seconds_max = Lane.COMPUTES, HOUR
-        elif {"long", "plain"} <= job.suites:
+        elif job.lane == Lane.WAITS and {"long", "plain"} <= job.suites:
             job.width = 3 * CORES  # on one place, their JVMs and compilers miss their timeouts
         if job.name.startswith(DETERMINISTIC) and os.path.exists(PACKAGES):
             job.inputs = [PACKAGES, *self.files_named_by(job)]

@@ -109,8 +109,8 @@ def races(build: Build) -> list[Job]:
         job.env["ROLLWAY_PATIENCE"] = os.environ.get("ROLLWAY_PATIENCE", "240")
         if job.name in ON_MANY_CORES:  # on two cores many pools have one thread, which cannot race
             job.env["RW_TEST_CORES"] = "16"
-        if job.speaks_tap:  # on one place, nodes this slow miss their heartbeats
-            job.width = 2 * CORES
+        if job.speaks_tap and job.lane == Lane.WAITS:
+            job.width = 2 * CORES  # on one place, nodes this slow miss their heartbeats
     return jobs
 
 
