@@ -57,8 +57,8 @@ class Build:
                   targets=[os.path.relpath(files[name], self.path) for name in entry["depends"]])
         if job.name == "manual/blocks":
             job.width = 2  # it follows several pages at once
-        if job.name == "cluster/teams":
-            job.width = 4 * CORES  # on one place, its TLS clients and nodes miss their timeouts
+        if job.name in ("cluster/securing", "cluster/teams"):
+            job.width = 3 * CORES  # on one place, their nodes with TLS miss their timeouts
         if job.name.startswith((*DETERMINISTIC, "simulation/")):
             job.lane, job.seconds_max = Lane.COMPUTES, HOUR
         elif job.lane == Lane.WAITS and {"long", "plain"} <= job.suites:

@@ -1,6 +1,7 @@
 """The one queue: builds first, since others wait for them, and then the longest job first."""
 import contextlib
 import json
+import math
 import os
 import re
 import signal
@@ -19,6 +20,7 @@ from job import CORES, TOP, Job, Lane, Outcome
 
 PLACES = {Lane.WAITS: 6 * CORES, Lane.COMPUTES: CORES, Lane.ALONE: 1}
 LOW_PRIORITY = 5
+WEIGHT_PER_NICE = 1.25  # see sched(7)
 PROGRESS_SECONDS = 30
 LOGS = Path(TOP, "build/test-logs")
 
@@ -38,11 +40,15 @@ def next_jobs(waiting: list[Job], running: list[Job]) -> Iterator[Job]:
             yield first
 
 
-def lower_priority() -> None:
-    os.nice(LOW_PRIORITY)
-    # Where the kernel shares the cores among sessions, only the session's value counts.
+def set_priority(job: Job) -> None:
+    """Where the kernel shares the cores among sessions, only the session's value counts. A job
+    with several places then needs the share of several sessions, which only root can ask for."""
+    if job.lane == Lane.COMPUTES:
+        os.nice(nice := LOW_PRIORITY)
+    else:
+        nice = -round(math.log(job.width, WEIGHT_PER_NICE))
     with contextlib.suppress(OSError):
-        Path("/proc/self/autogroup").write_text(str(LOW_PRIORITY))
+        Path("/proc/self/autogroup").write_text(str(nice))
 
 
 class Running:
@@ -57,7 +63,7 @@ class Running:
             self.process = subprocess.Popen(
                 limit + job.command, cwd=job.folder, env={**os.environ, **job.env},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=self.errors, start_new_session=True,
-                preexec_fn=lower_priority if job.lane == Lane.COMPUTES else None)
+                preexec_fn=lambda: set_priority(job))
 
     def collect(self) -> Outcome:
         _, status, usage = os.wait4(self.process.pid, 0)
