@@ -66,6 +66,9 @@ def _():
     def is_rejected():
         return b.produce("a.x", 1, ["more"])[0] == "NOT_ENOUGH_REPLICAS"
 
+    def ingest():
+        return b.call("/api/v1/ingest", b"line\n", topic="a.x")
+
     b = Web()
     b.create("a.x", 2)
     b.create("b")
@@ -73,8 +76,8 @@ def _():
     b.write("a.x", ["x" * 100_000])
     until(is_rejected, "it is still accepted")
     assert "limit on stored bytes" in b.produce_rows("a.x", {1: ["more"]})[0]["error_message"]
-    status, body = b.call("/api/v1/ingest", b"line\n", topic="a.x")
-    assert status == 503 and b"limit on stored bytes" in body, (status, body)
+    until(lambda: ingest()[0] == 503, "HTTP is still accepted")  # perhaps by another shard
+    assert b"limit on stored bytes" in ingest()[1]
     b.send("b", b"line\n")
     same("NONE", b.produce("b", 0, ["other"])[0])
     same(100_000, b.sample('rollway_prefix_stored_bytes_limit{rollway_prefix="a.*"}'))

@@ -17,16 +17,17 @@ def _():
     c.create("t", SPREAD)
     writer, reader = Writer(c, "t", 3), Reader(c, "t", group="g", commits=True)
     writer.goes_on()
-    until(lambda: min(c.committed("g", "t", range(3)).values()) > 0, "the group does not commit")
-    writer.finish()  # librdkafka may fail the writes to a deleted topic
+    # librdkafka may fail the writes to a deleted topic, and may hang when its consumer closes.
+    writer.finish()
+    until(lambda: sum(c.committed("g", "t", range(3)).values()) == len(writer.acked), "no commit")
+    reader.finish()
     c.delete("t")
     until(lambda: all(len(in_trash(n)) == 3 for n in c.brokers), "logs are not in the trash")
     c.rollway("topic", "undelete", "t")
-    later = Writer(c, "t", 3)
-    later.goes_on()
     c.settled("t")
-    reader.errors[:] = [e for e in reader.errors if "unknown" not in e.lower()]  # it was deleted
-    check(c, "t", [writer, later], [reader], once=False)
+    later, successor = Writer(c, "t", 3), Reader(c, "t", group="g", commits=True)
+    later.goes_on()
+    check(c, "t", [writer, later], [reader, successor])
 
 
 @scenario("a topic returns under another name after a failover, also to a broker that was away")
