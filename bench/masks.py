@@ -36,9 +36,10 @@ def with_secrets(lines: list[bytes], every: int) -> list[bytes]:
 
 
 def by_http(
-    b: Web, path: str, encode: Callable[[list[bytes]], bytes], lines: list[bytes]
+    b: Web, path: str, encode: Callable[[list[bytes]], bytes], lines: list[bytes],
+    each: int = BODY_LINES,
 ) -> Sender:
-    bodies = [encode(lines[i:i + BODY_LINES]) for i in range(0, len(lines), BODY_LINES)]
+    bodies = [encode(lines[i:i + each]) for i in range(0, len(lines), each)]
 
     def send(topic: str) -> None:
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", b.http)) as connection:

@@ -44,6 +44,7 @@ const struct rw_command_row rw_commands[] = {
     {&rw_cmd_topic_delete,               RW_ABOUT_RECORDS,    NULL},
     {&rw_cmd_topic_undelete,             RW_ABOUT_RECORDS,    NULL},
     {&rw_cmd_topic_trim,                 RW_ABOUT_RECORDS,    NULL},
+    {&rw_cmd_topic_routes,               RW_ABOUT_LOGS,       NULL},
     {&rw_cmd_topic_give_up,              RW_ABOUT_RECOVERY,   NULL},
     {&rw_cmd_group_list,                 RW_ABOUT_GROUPS,     NULL},
     {&rw_cmd_group_describe,             RW_ABOUT_GROUPS,     NULL},

@@ -29,6 +29,7 @@ extern const struct rw_command rw_cmd_topic_alter;            /* admin/cmd_topic
 extern const struct rw_command rw_cmd_topic_add_partitions;   /* admin/cmd_topic.c */
 extern const struct rw_command rw_cmd_topic_delete;           /* admin/cmd_topic.c */
 extern const struct rw_command rw_cmd_topic_undelete;         /* admin/trash.c */
+extern const struct rw_command rw_cmd_topic_routes;           /* admin/cmd_topic_routes.c */
 extern const struct rw_command rw_cmd_topic_trim;             /* admin/cmd_topic_change.c */
 extern const struct rw_command rw_cmd_topic_give_up;          /* admin/cmd_topic_give_up.c */
 extern const struct rw_command rw_cmd_group_list;             /* group/cmd_describe.c */

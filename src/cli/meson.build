@@ -6,7 +6,7 @@ cli_sources = files(
   'times.c', 'offsets.c', 'printable.c', 'record/format_parse.c', 'record/format_render.c', 'record/format_unpack.c', 'record/format_read.c',
   'cli.c', 'omission.c', 'input_file.c', 'private_files.c', 'progress_bar.c', 'connect.c',
   'record/record_json.c', 'record/record_read.c', 'ranges.c', 'gone.c', 'renewal.c', 'admin/results.c', 'admin/describe_configs.c', 'admin/alter_configs.c',
-  'record/partitioners.c', 'cmd_produce.c', 'cmd_consume.c', 'admin/cmd_topic.c', 'admin/cmd_topic_describe.c', 'admin/cmd_topic_change.c',
+  'record/partitioners.c', 'cmd_produce.c', 'cmd_consume.c', 'admin/cmd_topic.c', 'admin/cmd_topic_routes.c', 'admin/cmd_topic_describe.c', 'admin/cmd_topic_change.c',
   'admin/cmd_topic_give_up.c',
   'admin/cmd_cluster.c',
   'move/survey.c', 'move/sizes.c', 'move/show.c', 'move/limit.c', 'move/moves.c',

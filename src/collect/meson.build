@@ -10,4 +10,4 @@ collector = declare_dependency(dependencies: collector_deps, link_with: static_l
   'engine/child.c', 'engine/links.c', 'engine/journal_folder.c', 'engine/census.c', 'engine/content.c', 'engine/trails.c',
   'engine/watch.c', 'engine/targets.c', 'engine/zone_check.c', 'engine/patterns.c', 'engine/listing.c', 'engine/scan.c',
   'engine/decide.c', 'engine/seek.c', 'engine/feed.c', 'engine/reading.c', 'engine/journal.c', 'engine/state.c', 'engine/commit.c',
-  'engine/topic.c', 'engine/progress.c', 'engine/run.c', dependencies: collector_deps))
+  'engine/routes.c', 'engine/topic.c', 'engine/progress.c', 'engine/run.c', dependencies: collector_deps))

@@ -4,7 +4,8 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 
-enum { VERSION = 1, FRAME_BYTES = 8, NUMBER_BYTES = 5, ROTATED = 1, FINISHED = 2 };
+enum { PLAIN_VERSION = 1, ROUTING_VERSION = 2 };
+enum { FRAME_BYTES = 8, NUMBER_BYTES = 5, ROTATED = 1, FINISHED = 2 };
 
 /* ---- writing ---- */
 
@@ -30,21 +31,44 @@ static void put_numbered_text(struct rw_buf *out, struct rw_str text, bool has_n
     rw_buf_add_u8(out, 0);
 }
 
+static void put_rules(struct rw_buf *out, const struct rw_collect_rules *rules)
+{
+    rw_buf_add_be64(out, (uint64_t)rules->retention_ms);
+    rw_buf_add_be64(out, (uint64_t)rules->before_max_ms);
+    rw_buf_add_be64(out, (uint64_t)rules->after_max_ms);
+    rw_buf_add_be64(out, (uint64_t)rules->batch_bytes_max);
+    rw_buf_add_be64(out, (uint64_t)rules->has_existed);
+}
+
+static void put_routing(struct rw_buf *out, const struct rw_collect_head_routing *r)
+{
+    put_text(out, r->routes);
+    rw_buf_add_be64(out, (uint64_t)r->spool_start);
+    rw_buf_add_u8(out, (uint8_t)r->n_rules);
+    for (int i = 0; i < r->n_rules; i++)
+        put_rules(out, &r->rules[i]);
+    rw_buf_add_u8(out, (uint8_t)r->n_lanes);
+    for (int i = 0; i < r->n_lanes; i++) {
+        put_text(out, r->lanes[i].topic);
+        rw_buf_add_be64(out, (uint64_t)r->lanes[i].end);
+    }
+}
+
 size_t rw_collect_begin_commit(struct rw_buf *out, const struct rw_collect_head *head)
 {
     const size_t begin = out->n;
+    const bool has_routing =
+        head->routing.routes.n > 0 || head->routing.spool_start > 0 || head->routing.n_lanes > 0;
     rw_buf_add_be64(out, 0);
-    rw_buf_add_u8(out, VERSION);
+    rw_buf_add_u8(out, has_routing ? ROUTING_VERSION : PLAIN_VERSION);
     rw_buf_add_be64(out, (uint64_t)head->spool_end);
-    rw_buf_add_be64(out, (uint64_t)head->rules.retention_ms);
-    rw_buf_add_be64(out, (uint64_t)head->rules.before_max_ms);
-    rw_buf_add_be64(out, (uint64_t)head->rules.after_max_ms);
-    rw_buf_add_be64(out, (uint64_t)head->rules.batch_bytes_max);
-    rw_buf_add_be64(out, (uint64_t)head->rules.has_existed);
+    put_rules(out, &head->rules);
     put_text(out, head->topic);
     put_text(out, head->cursor);
     put_text(out, head->patterns);
     put_text(out, head->cuts);
+    if (has_routing)
+        put_routing(out, &head->routing);
     return begin;
 }
 
@@ -112,14 +136,40 @@ static struct rw_str take_text(struct cursor *c)
     return (struct rw_str){p, (int32_t)n};
 }
 
+static void take_rules(struct cursor *c, struct rw_collect_rules *rules)
+{
+    rules->retention_ms = take_amount(c);
+    rules->before_max_ms = take_amount(c);
+    rules->after_max_ms = take_amount(c);
+    rules->batch_bytes_max = take_amount(c);
+    rules->has_existed = take_amount(c);
+}
+
+static int take_count(struct cursor *c)
+{
+    const int n = (int)take_number(c, 1);
+    c->failed |= n > RW_ROUTE_TOPICS_MAX;
+    return c->failed ? 0 : n;
+}
+
+static void take_routing(struct cursor *c, struct rw_collect_head_routing *r)
+{
+    r->routes = take_text(c);
+    r->spool_start = take_amount(c);
+    r->n_rules = take_count(c);
+    for (int i = 0; i < r->n_rules; i++)
+        take_rules(c, &r->rules[i]);
+    r->n_lanes = take_count(c);
+    for (int i = 0; i < r->n_lanes; i++) {
+        r->lanes[i].topic = take_text(c);
+        r->lanes[i].end = take_amount(c);
+    }
+}
+
 static void take_head(struct cursor *c, struct rw_collect_head *head)
 {
-    head->spool_end = take_amount(c);
-    head->rules.retention_ms = take_amount(c);
-    head->rules.before_max_ms = take_amount(c);
-    head->rules.after_max_ms = take_amount(c);
-    head->rules.batch_bytes_max = take_amount(c);
-    head->rules.has_existed = take_amount(c);
+    *head = (struct rw_collect_head){.spool_end = take_amount(c)};
+    take_rules(c, &head->rules);
     head->topic = take_text(c);
     head->cursor = take_text(c);
     head->patterns = take_text(c);
@@ -181,9 +231,12 @@ int rw_collect_read_commits(struct rw_slice file,
     struct rw_collect_place place;
     for (struct cursor c = {.rest = commit_at(file, &file)}; c.rest.p;
          c.rest = commit_at(file, &file)) {
-        if (take_number(&c, 1) != VERSION)
+        const uint64_t version = take_number(&c, 1);
+        if (version != PLAIN_VERSION && version != ROUTING_VERSION)
             return RW_E_UNSUPPORTED;
         take_head(&c, &head);
+        if (version == ROUTING_VERSION)
+            take_routing(&c, &head.routing);
         while (c.rest.n > 0 && !c.failed) {
             take_place(&c, &place);
             const int rc = c.failed ? RW_OK : each(arg, &place);

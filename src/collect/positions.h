@@ -6,7 +6,7 @@
  *     off size field
  *       0    4  length of what follows the checksum
  *       4    4  CRC32C of that
- *       8    1  version, 1
+ *       8    1  version: 1, or 2 if the head has `routing`
  *       9       the head, and any number of places: their fields in the order of the structs
  *
  * The maker of a link is the end of the label's text, and an inode's generation the end of the
@@ -19,6 +19,7 @@
 #include "base/code.h"
 #include "collect/form.h"
 #include "collect/mark.h"
+#include "ingest/router.h"
 
 /* What the topic's settings say about a record. */
 struct rw_collect_rules {
@@ -26,6 +27,19 @@ struct rw_collect_rules {
     int64_t before_max_ms, after_max_ms;
     int64_t batch_bytes_max;
     int64_t has_existed; /* 1: a broker has had the topic */
+};
+
+/* What only a topic with routes needs. Each array follows its count (1). */
+struct rw_collect_head_routing {
+    struct rw_str routes;
+    int64_t spool_start; /* the lines before it were routed into other places of the spool */
+    int n_rules;
+    struct rw_collect_rules rules[RW_ROUTE_TOPICS_MAX]; /* of the routes' topics, in their order */
+    int n_lanes;
+    struct rw_collect_lane_end {
+        struct rw_str topic;
+        int64_t end;
+    } lanes[RW_ROUTE_TOPICS_MAX]; /* of these and of earlier routes */
 };
 
 /* Texts that were read are views of the file, and end with a NUL. */
@@ -36,6 +50,7 @@ struct rw_collect_head {
     struct rw_str cursor;   /* of the journal's last entry */
     struct rw_str patterns; /* each with a NUL behind it; one that excludes begins with "!" */
     struct rw_str cuts;     /* parts.h */
+    struct rw_collect_head_routing routing;
 };
 
 /* What a file is on the disk, as of the last look. */

@@ -22,6 +22,7 @@ broker_config_lib = static_library('rw_config',
   'receivers.c',
   'rules.c',
   'topic.c',
+  'log_topics.c',
   'inherited.c',
   include_directories: inc, pic: true)
 broker_config = declare_dependency(link_with: broker_config_lib, include_directories: inc,

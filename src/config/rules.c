@@ -3,8 +3,11 @@
 
 #include <stdlib.h>
 #include "config/by_name.h"
+#include "ingest/router.h"
 #include "mask/masks.h"
+#include "meta/decide.h"
 #include "meta/masking.h"
+#include "meta/routing.h"
 
 static struct rw_str unknown_key(enum rw_config_scope scope, struct rw_str name,
                                  struct rw_arena *arena)
@@ -31,6 +34,24 @@ static int check_masks(const char *key, struct rw_str value, struct rw_err *ret_
     const int rc =
         rw_masks_check(is_fields ? value : RW_STR_NULL, is_fields ? RW_STR_NULL : value, &why);
     return rc ? rw_err_set(ret_err, rc, "Invalid value for %s: %.300s", key, why.text) : RW_OK;
+}
+
+static int check_routes(struct rw_str value, struct rw_err *ret_err)
+{
+    struct rw_router *router = NULL;
+    struct rw_route_text route;
+    struct rw_err why;
+    int rc = rw_router_new(value, RW_STR_LIT(""), &router, &why);
+    rw_router_free(router);
+    for (int number = 1; !rc && rw_route_text_next(&value, &route); number++) {
+        const char *problem = rw_topic_is_internal(route.topic)
+                                  ? "only brokers write to its topic"
+                                  : rw_topic_name_problem(route.topic);
+        if (problem)
+            rc = rw_err_set(&why, RW_E_INVAL, "route %d: %s", number, problem);
+    }
+    return rc ? rw_err_set(ret_err, rc, "Invalid value for " RW_ROUTES_KEY ": %.350s", why.text)
+              : RW_OK;
 }
 
 int rw_rules_check_value(enum rw_meta_setting kind, struct rw_str name, struct rw_str value,
@@ -71,6 +92,8 @@ int rw_rules_check_value(enum rw_meta_setting kind, struct rw_str name, struct r
                         "delete the setting");
     if (rc == RW_OK && rw_key_is_mask(name))
         rc = check_masks(key->name, rw_str(rw_buf_cstr(&text)), &err);
+    if (rc == RW_OK && rw_str_is(name, RW_ROUTES_KEY))
+        rc = check_routes(rw_str(rw_buf_cstr(&text)), &err);
     *(rc ? ret_why : ret_value) = rw_arena_str(arena, rc ? err.text : rw_buf_cstr(&text));
     rw_buf_deinit(&text);
     return rc == RW_OK && ret_value->n < 0 ? RW_E_NOMEM : rc;

@@ -684,6 +684,11 @@ static const struct rw_config_key table[] = {
      .needs = RW_RIGHT_ALTER_CLUSTER,
      .doc = "Regular expressions, one per line, whose matches are replaced with asterisks before "
             "they are stored."},
+    {"rollway.routes", RW_SCOPE_TOPIC, RW_CONFIG_STRING, RW_ABOUT_LOGS,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .needs = RW_RIGHT_ALTER_CLUSTER,
+     .doc = "Routes of the form `FILTER -> TOPIC`, one per line. A log line is stored in the topic "
+            "of the first route that it matches. Kafka producers are not routed."},
     {"retention.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "604800000", RANGE(-1, INT64_MAX),
      .synonyms = {{"log.retention.ms", 1},
@@ -707,7 +712,8 @@ static const struct rw_config_key table[] = {
     {"segment.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "604800000", RANGE(1, INT64_MAX),
      .synonyms = {{"log.roll.ms", 1}, {"log.roll.hours", 3600000}}, TOPIC(log.segment_ms),
-     .doc = "Age at which a new segment is started."},
+     .doc = "Age at which a new segment is started. Unless this key or log.roll.* is set, a topic "
+            "of logs also starts one after a tenth of retention.ms."},
     {"segment.jitter.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, RW_ABOUT_STORAGE, .unit = RW_UNIT_MS,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(0, INT64_MAX),
      .synonyms = {{"log.roll.jitter.ms", 1}, {"log.roll.jitter.hours", 3600000}},

@@ -8,8 +8,10 @@
 
 #include <strings.h>
 #include "base/assert.h"
+#include "base/order.h"
 #include "config/config_private.h"
 #include "config/inherited.h"
+#include "config/log_topics.h"
 #include "log/log.h"
 #include "log/segment/scan.h"
 #include "meta/replication.h"
@@ -165,6 +167,21 @@ int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own
     return RW_OK;
 }
 
+/* Only whole segments are deleted, so a line outlives the retention by as much as a segment's age.
+ */
+static void roll_by_retention(const struct rw_config *c, const struct rw_meta_topic *t,
+                              struct rw_topic_config *config)
+{
+    enum { SEGMENTS = 10, SEGMENT_MS_MIN = 10000 };
+    struct rw_log_config *log = &config->log;
+    if (log->retention_ms <= 0 || !log->cleanup_delete || !rw_topic_holds_logs(t, config) ||
+        rw_topic_own_value(t, RW_STR_LIT("segment.ms")).n >= 0 ||
+        rw_config_is_set(c, "log.roll.ms") || rw_config_is_set(c, "log.roll.hours"))
+        return;
+    log->segment_ms = rw_min(log->segment_ms, rw_max(log->retention_ms / SEGMENTS, SEGMENT_MS_MIN));
+    log->segment_jitter_ms = rw_min(log->segment_jitter_ms, log->segment_ms / 2);
+}
+
 int rw_topic_config_of(const struct rw_config *c, const struct rw_meta_topic *t,
                        struct rw_topic_config *ret_config)
 {
@@ -172,6 +189,8 @@ int rw_topic_config_of(const struct rw_config *c, const struct rw_meta_topic *t,
     const int rc = rw_topic_config_resolve(c, t->configs, t->n_configs, ret_config);
     if (!rc && rw_topic_own_value(t, rw_str(key)).n < 0 && !rw_config_is_set(c, key))
         ret_config->min_insync_replicas = rw_topic_default_min_isr(t);
+    if (!rc)
+        roll_by_retention(c, t, ret_config);
     return rc;
 }
 

@@ -2,6 +2,7 @@
 #include "ingest/batches.h"
 
 #include <stdio.h>
+#include "base/assert.h"
 #include "base/datetime.h"
 #include "base/mem.h"
 #include "base/varint.h"
@@ -10,6 +11,7 @@
 #include "ingest/ignore.h"
 #include "ingest/join.h"
 #include "line/late_label.h"
+#include "line/routed_label.h"
 #include "line/text.h"
 #include "line/wrapped_header.h"
 #include "mask/masker.h"
@@ -78,6 +80,9 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
     }
     if (options->masks)
         rw_masker_init(in->masker, options->masks, false);
+    if (options->routes.n > 0 &&
+        rw_router_new(options->routes, options->topic, &in->router, &in->err))
+        return;
     if (options->time_zone.n > 0 &&
         rw_zone_init(&in->zone, options->time_zone, options->zone_files, &in->err) != RW_OK)
         return;
@@ -92,18 +97,29 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
     }
 }
 
+static void free_masker(struct rw_masker *masker)
+{
+    if (masker)
+        rw_masker_deinit(masker);
+    rw_free(masker);
+}
+
 void rw_ingest_deinit(struct rw_ingest *in)
 {
-    for (int32_t i = 0; in->builders && i < in->options.partitions; i++) {
-        if (in->builders[i])
-            rw_builder_deinit(in->builders[i]);
-        rw_free(in->builders[i]);
+    for (int topic = 0; topic <= RW_ROUTE_TOPICS_MAX; topic++) {
+        struct rw_ingest_output *out = &in->outputs[topic];
+        for (int32_t i = 0; out->builders && i < rw_ingest_options_of(in, topic)->partitions; i++) {
+            if (out->builders[i])
+                rw_builder_deinit(out->builders[i]);
+            rw_free(out->builders[i]);
+        }
+        rw_free((void *)out->builders);
+        free_masker(out->masker);
     }
-    rw_free((void *)in->builders);
+    rw_router_free(in->router);
+    rw_buf_deinit(&in->routed_headers);
     rw_codecs_free(in->codecs);
-    if (in->masker)
-        rw_masker_deinit(in->masker);
-    rw_free(in->masker);
+    free_masker(in->masker);
     rw_ingest_free_held(in);
     rw_buf_deinit(&in->entry_labels);
     rw_line_record_deinit(&in->spread_fields);
@@ -219,24 +235,26 @@ void rw_ingest_pop(struct rw_ingest *in, struct rw_ingest_mark mark)
 /* NULL: no memory. */
 static struct rw_builder *builder_of(struct rw_ingest *in, int32_t partition)
 {
-    if (!in->builders)
-        in->builders = (struct rw_builder **)rw_zalloc((size_t)in->options.partitions *
-                                                       sizeof(struct rw_builder *));
-    if (!in->builders)
+    const struct rw_ingest_options *o = rw_ingest_options_of(in, in->to);
+    struct rw_ingest_output *out = &in->outputs[in->to];
+    if (!out->builders)
+        out->builders =
+            (struct rw_builder **)rw_zalloc((size_t)o->partitions * sizeof(struct rw_builder *));
+    if (!out->builders)
         return NULL;
-    struct rw_builder *b = in->builders[partition];
+    struct rw_builder *b = out->builders[partition];
     if (b || !(b = rw_alloc(sizeof(*b))))
         return b;
     rw_builder_init(b);
-    b->codec = in->options.codec;
-    b->level = in->options.level;
+    b->codec = o->codec;
+    b->level = o->level;
     rw_builder_reset(b, 0);
-    return in->builders[partition] = b;
+    return out->builders[partition] = b;
 }
 
-static void end_batch(struct rw_ingest *in, int32_t partition)
+static void end_batch(struct rw_ingest *in, int topic, int32_t partition)
 {
-    struct rw_builder *b = in->builders[partition];
+    struct rw_builder *b = in->outputs[topic].builders[partition];
     struct rw_slice batch;
     if (!b || b->count == 0)
         return;
@@ -247,8 +265,10 @@ static void end_batch(struct rw_ingest *in, int32_t partition)
     b->codecs = in->codecs;
     if (checks && rw_builder_finish(b, &batch) == RW_OK) {
         struct rw_ingest_check *check = &checks[in->n_batches++];
+        check->topic = topic;
         check->partition = partition;
-        check->code = rw_builder_inspect(b, &in->options.rules, &check->result);
+        check->code =
+            rw_builder_inspect(b, &rw_ingest_options_of(in, topic)->rules, &check->result);
         rw_buf_add(&in->batches, batch.p, batch.n);
     } else {
         in->batches.failed = true;
@@ -267,12 +287,17 @@ static void push_nanoseconds(struct rw_ingest *in, int64_t ns)
     push_header(in, "", RW_STR_LIT(RW_SEARCH_HEADER_NS), (struct rw_str){digits + 6 - n, n});
 }
 
+static bool topic_keeps_time(const struct rw_ingest *in, int topic, int64_t time_ns)
+{
+    const struct rw_ingest_options *o = rw_ingest_options_of(in, topic);
+    const int64_t age_ms = in->options.rules.now_ms - time_ns / NS_PER_MS;
+    return (o->retention_ms <= 0 || age_ms < o->retention_ms) &&
+           -age_ms <= o->rules.timestamp_after_max_ms && age_ms <= o->rules.timestamp_before_max_ms;
+}
+
 bool rw_ingest_keeps_time(const struct rw_ingest *in, int64_t time_ns)
 {
-    const struct rw_validate_rules *rules = &in->options.rules;
-    const int64_t age_ms = rules->now_ms - time_ns / NS_PER_MS;
-    return (in->options.retention_ms <= 0 || age_ms < in->options.retention_ms) &&
-           -age_ms <= rules->timestamp_after_max_ms && age_ms <= rules->timestamp_before_max_ms;
+    return topic_keeps_time(in, 0, time_ns);
 }
 
 /* Old logs and wrong clocks lose nothing: where the topic would refuse a time, or delete the record
@@ -280,7 +305,7 @@ bool rw_ingest_keeps_time(const struct rw_ingest *in, int64_t time_ns)
 static int64_t push_time(struct rw_ingest *in, int64_t time_ns)
 {
     char text[RW_TIME_SIZE];
-    if (time_ns > 0 && !rw_ingest_keeps_time(in, time_ns)) {
+    if (time_ns > 0 && !topic_keeps_time(in, in->to, time_ns)) {
         rw_time_format(text, time_ns / NS_PER_MS);
         rw_ingest_push_metadata(in, RW_STR_LIT("original_time"), rw_str(text));
         if (in->options.rules.now_ms - time_ns / NS_PER_MS > RW_LINE_LATE_MS)
@@ -291,7 +316,7 @@ static int64_t push_time(struct rw_ingest *in, int64_t time_ns)
     if (time_ns <= 0) {
         /* No two are equal, because Loki's clients page by time. */
         time_ns = in->options.arrival_ns + (int64_t)in->untimed++;
-        if (!in->options.arrival_ns || !rw_ingest_keeps_time(in, time_ns))
+        if (!in->options.arrival_ns || !topic_keeps_time(in, in->to, time_ns))
             return in->options.rules.now_ms;
     }
     if (time_ns % NS_PER_MS)
@@ -300,9 +325,9 @@ static int64_t push_time(struct rw_ingest *in, int64_t time_ns)
 }
 
 /* Compression may add a little to bytes that do not shrink. */
-static bool fits_topic(const struct rw_ingest *in, size_t batch_bytes)
+static bool fits_topic(const struct rw_ingest_options *o, size_t batch_bytes)
 {
-    return batch_bytes + batch_bytes / 128 + 64 <= in->options.rules.batch_bytes_max;
+    return batch_bytes + batch_bytes / 128 + 64 <= o->rules.batch_bytes_max;
 }
 
 /* Labels are sent once and stored with each line, so a small request can stand for much. */
@@ -322,7 +347,7 @@ void rw_ingest_expect_lines(struct rw_ingest *in, struct rw_str text)
     if ((size_t)text.n / 2 * (each + 2) <= max)
         return;
     for (struct rw_str line; total <= max && rw_ingest_take_line(&text, &line);)
-        total += fits_topic(in, each + (size_t)line.n) ? each + (size_t)line.n : 0;
+        total += fits_topic(&in->options, each + (size_t)line.n) ? each + (size_t)line.n : 0;
     if (total > max)
         count_bytes(in, total);
 }
@@ -335,25 +360,142 @@ bool rw_ingest_reject(struct rw_ingest *in, const char *why)
     return false;
 }
 
+/* ---- masks ---- */
+
+/* Of the topic that the entry goes to. NULL: it has no masks, or there is no memory. */
+static struct rw_masker *masker_of(struct rw_ingest *in)
+{
+    if (!in->to)
+        return in->masker;
+    const struct rw_masks *masks = rw_ingest_options_of(in, in->to)->masks;
+    struct rw_masker **masker = &in->outputs[in->to].masker;
+    if (masks && !*masker && (*masker = rw_alloc(sizeof(**masker))))
+        rw_masker_init(*masker, masks, false);
+    in->batches.failed |= masks && !*masker;
+    return *masker;
+}
+
+static bool is_topic_known(const struct rw_ingest *in)
+{
+    return !in->router || in->reading == RW_INGEST_REPEATED;
+}
+
 struct rw_str rw_ingest_mask_early(struct rw_ingest *in, struct rw_str text, struct rw_buf *out)
 {
-    const int rc = in->masker ? rw_mask_text(in->masker, &text, out) : 0;
+    if (!is_topic_known(in)) {
+        in->reading = RW_INGEST_IN_PARTS;
+        in->unmasked = text;
+        return text;
+    }
+    struct rw_masker *masker = masker_of(in);
+    const int rc = masker ? rw_mask_text(masker, &text, out) : 0;
     if (rc == RW_E_RECORD)
-        in->why_unchecked = in->masker->why;
+        in->why_unchecked = masker->why;
     in->batches.failed |= rc < 0 && rc != RW_E_RECORD;
     return text;
 }
 
-/* False: the record is not to be stored. */
-static bool apply_masks(struct rw_ingest *in, struct rw_record *record)
+bool rw_ingest_masks_column(struct rw_ingest *in, struct rw_str name)
 {
-    const int rc = in->headers.failed ? RW_E_NOMEM : rw_mask_record(in->masker, record);
-    in->masker->are_marks_read = false;
+    if (!is_topic_known(in)) {
+        in->reading = RW_INGEST_IN_COLUMNS;
+        return false;
+    }
+    struct rw_masker *masker = masker_of(in);
+    return masker && rw_mask_has_field(masker, name);
+}
+
+static bool has_missed_masks(struct rw_ingest *in)
+{
+    struct rw_masker *masker = in->reading == RW_INGEST_WHOLE ? NULL : masker_of(in);
+    struct rw_buf masked = {0};
+    const bool has = masker && (in->reading == RW_INGEST_IN_COLUMNS ||
+                                rw_mask_text(masker, &in->unmasked, &masked) != 0);
+    rw_buf_deinit(&masked);
+    return has;
+}
+
+bool rw_ingest_must_repeat(struct rw_ingest *in)
+{
+    in->reading = in->reading == RW_INGEST_TO_REPEAT ? RW_INGEST_REPEATED : RW_INGEST_WHOLE;
+    return in->reading == RW_INGEST_REPEATED;
+}
+
+/* False: the record is not to be stored. */
+static bool apply_masks(struct rw_ingest *in, struct rw_masker *masker, struct rw_record *record)
+{
+    if (in->is_piece)
+        return rw_ingest_reject(in, RW_MASK_PIECE);
+    masker->are_marks_read = in->masker && in->masker->are_marks_read;
+    const int rc = in->headers.failed ? RW_E_NOMEM : rw_mask_record(masker, record);
     if (rc == RW_E_RECORD)
-        return rw_ingest_reject(in, in->masker->why);
+        return rw_ingest_reject(in, masker->why);
     in->batches.failed |= rc < 0;
     return rc >= 0;
 }
+
+/* ---- routes ---- */
+
+/* Of the headers that are pushed. The copies stay behind them until more are pushed. */
+static struct rw_record record_of(struct rw_ingest *in, struct rw_str line)
+{
+    const size_t own = in->headers.n;
+    if (in->n_copies) /* last, because the first header of a name counts */
+        rw_buf_add(&in->headers, in->copies.p, in->copies.n);
+    const struct rw_record record = {.value = rw_slice(line.p, (size_t)line.n),
+                                     .headers_count = in->n_headers + in->n_copies,
+                                     .headers = rw_slice(in->headers.p, in->headers.n)};
+    in->headers.n = own;
+    return record;
+}
+
+/* To store the line in another topic could show it to the wrong readers, and to reject it would
+ * lose it. So the sender is asked to keep the whole request, and to try again. */
+static bool may_go_to_topic(struct rw_ingest *in)
+{
+    const struct rw_ingest_options *o = rw_ingest_options_of(in, in->to);
+    const bool is_denied = in->denied >> in->to & 1;
+    if (is_denied && in->rejects_denied)
+        return rw_ingest_reject(in, "its sender may not write to the topic of its route");
+    if (is_denied || o->refusal)
+        rw_err_set(&in->err, RW_E_AGAIN, "nothing was stored, because a line %s topic '%.*s': %s",
+                   in->to ? "is routed to" : "stays in", o->topic.n, o->topic.p,
+                   is_denied ? "the sender may not write to it; grant Write on it" : o->refusal);
+    return !in->err.code;
+}
+
+/* Sets in->to. False: the entry is not to be added, at least not as it was read. */
+static bool choose_topic(struct rw_ingest *in, struct rw_str line)
+{
+    struct rw_route_choice choice;
+    const struct rw_record record = record_of(in, line);
+    if (in->headers.failed || rw_router_choose(in->router, &record, &choice)) {
+        in->batches.failed = true;
+        return false;
+    }
+    in->to = choice.topic;
+    if (!may_go_to_topic(in))
+        return false;
+    if (has_missed_masks(in))
+        in->reading = RW_INGEST_TO_REPEAT;
+    return in->reading != RW_INGEST_TO_REPEAT;
+}
+
+/* First, so that no label of the sender's hides it. */
+static void label_as_routed(struct rw_ingest *in, struct rw_record *record)
+{
+    struct rw_buf *room = &in->routed_headers;
+    room->n = 0;
+    put_text(room, "", RW_STR_LIT(RW_LINE_ROUTED_LABEL));
+    put_text(room, "", in->options.topic);
+    if (record->headers.n > 0)
+        rw_buf_add(room, record->headers.p, record->headers.n);
+    in->batches.failed |= room->failed;
+    record->headers = rw_slice(room->p, room->n);
+    record->headers_count++;
+}
+
+/* ---- adding ---- */
 
 /* The record's headers then lie in `room`. */
 static void wrap_line(struct rw_ingest *in, struct rw_record *record, struct rw_buf *room)
@@ -371,32 +513,32 @@ static void wrap_line(struct rw_ingest *in, struct rw_record *record, struct rw_
 static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line,
                        struct rw_buf *room)
 {
-    if (in->n_copies) /* last, because the first header of a name counts */
-        rw_buf_add(&in->headers, in->copies.p, in->copies.n);
-    struct rw_record record = {.timestamp = time_ms,
-                               .value = rw_slice(line.p, (size_t)line.n),
-                               .headers_count = in->n_headers + in->n_copies,
-                               .headers = rw_slice(in->headers.p, in->headers.n)};
-    if (in->masker && !apply_masks(in, &record))
+    const struct rw_ingest_options *o = rw_ingest_options_of(in, in->to);
+    struct rw_masker *masker = masker_of(in);
+    struct rw_record record = record_of(in, line);
+    record.timestamp = time_ms;
+    if (masker && !apply_masks(in, masker, &record))
         return false;
+    if (in->to)
+        label_as_routed(in, &record);
     if (in->options.emit && !in->headers.failed && !in->batches.failed)
         in->options.emit(in->options.emit_arg, &record);
     if (in->options.emit)
         return true;
-    if (in->options.wraps_lines)
+    if (o->wraps_lines)
         wrap_line(in, &record, room);
     size_t size = RECORD_OVERHEAD + record.headers.n + record.value.n;
-    if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
+    if (!fits_topic(o, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");
     count_bytes(in, size);
-    const int32_t partition = rw_spread_partition(in, time_ms, line);
+    const int32_t partition = rw_spread_partition(in, o, time_ms, line);
     struct rw_builder *builder = builder_of(in, partition);
     in->batches.failed |= !builder;
     if (!builder)
         return false;
     size += rw_builder_size(builder);
-    if (size > BATCH_BYTES || !fits_topic(in, size))
-        end_batch(in, partition);
+    if (size > BATCH_BYTES || !fits_topic(o, size))
+        end_batch(in, in->to, partition);
     in->batches.failed |= rw_builder_copy(builder, &record) != RW_OK;
     in->accepted++;
     return true;
@@ -416,7 +558,12 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     if (added && in->options.ignored_fields.n > 0 &&
         !(line = rw_ingest_clean_line(in, line, &clean)).p)
         added = rw_ingest_reject(in, RW_INGEST_FIELD_BY_PLACE);
-    added = added && add_record(in, push_time(in, time_ns), line, &wrapped);
+    added = added && (is_topic_known(in) || choose_topic(in, line)) &&
+            add_record(in, push_time(in, time_ns), line, &wrapped);
+    if (in->reading != RW_INGEST_TO_REPEAT)
+        in->is_piece = false;
+    if (in->masker)
+        in->masker->are_marks_read = false;
     in->untimed = added ? in->untimed : untimed;
     rw_buf_deinit(&clean);
     if (in->options.wraps_lines)
@@ -425,10 +572,25 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     return added;
 }
 
+void rw_ingest_route_record(struct rw_ingest *in, const struct rw_record *record)
+{
+    const struct rw_ingest_mark mark = rw_ingest_mark(in);
+    const struct rw_str line = rw_text_of(record->value);
+    RW_ASSERT(in->router && in->options.emit);
+    if (record->headers.n > 0)
+        rw_buf_add(&in->headers, record->headers.p, record->headers.n);
+    in->n_headers += record->headers_count;
+    if (choose_topic(in, line))
+        add_record(in, push_time(in, record->timestamp * NS_PER_MS), line, NULL);
+    rw_ingest_pop(in, mark);
+}
+
 int rw_ingest_finish(struct rw_ingest *in)
 {
-    for (int32_t i = 0; in->builders && i < in->options.partitions; i++)
-        end_batch(in, i);
+    for (int topic = 0; !in->options.emit && topic <= RW_ROUTE_TOPICS_MAX; topic++)
+        for (int32_t i = 0;
+             in->outputs[topic].builders && i < rw_ingest_options_of(in, topic)->partitions; i++)
+            end_batch(in, topic, i);
     if (in->batches.failed || in->reply.failed || in->headers.failed || in->copies.failed ||
         in->name.failed || in->value.failed)
         rw_err_set(&in->err, RW_E_NOMEM, "out of memory");

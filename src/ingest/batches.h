@@ -6,6 +6,7 @@
 
 #include "base/json_scan.h"
 #include "batch/batch.h"
+#include "ingest/router.h"
 #include "ingest/spread.h"
 #include "line/entry.h"
 #include "line/parse.h"
@@ -43,6 +44,11 @@ struct rw_ingest_options {
     struct rw_str extra_labels; /* "a=1,b=2": for every entry */
     enum rw_line_parser parser; /* of lines, and its pattern */
     const struct rw_line_pattern *pattern;
+    struct rw_str topic, routes; /* the named topic, and its routes (router.h) */
+    /* By a route's topic, from number 1 on. Of these, only `topic`, `refusal`, `spread` and what
+     * is said to be the topic's above are used. */
+    const struct rw_ingest_options *targets;
+    const char *refusal; /* why the topic takes no lines now: one for it fails with RW_E_AGAIN */
     /* Takes each record, of any size, and no batches are made. May be NULL. */
     void (*emit)(void *arg, const struct rw_record *record);
     void *emit_arg;
@@ -55,9 +61,26 @@ struct rw_ingest_mark {
 
 /* Where a batch goes, and what rw_batch_inspect() says of it. */
 struct rw_ingest_check {
+    int topic; /* as router.h numbers them */
     int32_t partition;
     int code;
     struct rw_validate_result result;
+};
+
+/* The lines for one topic. */
+struct rw_ingest_output {
+    struct rw_builder **builders; /* by partition; NULL until one is needed */
+    struct rw_masker *masker;     /* of a route's topic with masks, once a line goes there */
+};
+
+/* An entry that is taken apart has to be masked before, but with routes its parts decide whose
+ * masks apply. So it is read unmasked, and again if those masks would have changed anything. */
+enum rw_ingest_reading {
+    RW_INGEST_WHOLE,
+    RW_INGEST_IN_PARTS,   /* of `unmasked` */
+    RW_INGEST_IN_COLUMNS, /* the same, and a mask may name one of them */
+    RW_INGEST_TO_REPEAT,
+    RW_INGEST_REPEATED /* `to` is chosen already */
 };
 
 struct rw_ingest {
@@ -73,14 +96,23 @@ struct rw_ingest {
     struct rw_err err;
 
     size_t bytes;
-    struct rw_builder **builders; /* by partition; NULL until one is needed */
-    struct rw_codecs *codecs;     /* lent to the builder that finishes */
+    struct rw_ingest_output outputs[1 + RW_ROUTE_TOPICS_MAX];
+    struct rw_router *router; /* with options.routes */
+    int to;                   /* the number of the topic that the last entry went to */
+    /* Bit N: the sender may not write to topic N. The caller sets them. */
+    uint16_t denied;
+    bool rejects_denied; /* the sender cannot repeat a request, so only that entry fails */
+    enum rw_ingest_reading reading;
+    struct rw_str unmasked;
+    struct rw_buf routed_headers;
+    struct rw_codecs *codecs; /* lent to the builder that finishes */
     struct rw_buf headers, copies;
     int32_t n_headers, n_copies;
     struct rw_buf name, value; /* the decoders' scratch */
     struct rw_line_record fields, spread_fields;
     struct rw_masker *masker;   /* with options.masks, unless there was no memory */
     const char *why_unchecked;  /* the next line that is added is rejected */
+    bool is_piece;              /* the same, if its topic has masks */
     size_t answer_end;          /* bulk.c: of the items before this document's */
     const char *missing_member; /* otlp.c */
     /* join.c */
@@ -106,6 +138,13 @@ struct rw_ingest {
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options);
 void rw_ingest_deinit(struct rw_ingest *in);
 
+/* Of the topic with this number. */
+static inline const struct rw_ingest_options *rw_ingest_options_of(const struct rw_ingest *in,
+                                                                   int topic)
+{
+    return topic ? &in->options.targets[topic - 1] : &in->options;
+}
+
 /* A label with an empty value is left out, as in Loki. */
 void rw_ingest_push_label(struct rw_ingest *in, struct rw_str name, struct rw_str value);
 void rw_ingest_push_metadata(struct rw_ingest *in, struct rw_str name, struct rw_str value);
@@ -124,6 +163,13 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line);
  * A view of the text or of `out`. If it cannot be checked, the next line that is added is rejected.
  */
 struct rw_str rw_ingest_mask_early(struct rw_ingest *in, struct rw_str text, struct rw_buf *out);
+/* Whether the masks cover a field that the entry has only as a column, by its position. */
+bool rw_ingest_masks_column(struct rw_ingest *in, struct rw_str name);
+/* After rw_ingest_add() of an entry that was taken apart. True: it was not added, and the decoder
+ * has to begin again at rw_ingest_mask_early(). */
+bool rw_ingest_must_repeat(struct rw_ingest *in);
+/* With options.emit: applies routes to a record that was emitted without them. */
+void rw_ingest_route_record(struct rw_ingest *in, const struct rw_record *record);
 /* Fails at once if the lines of this text will take too much with the headers that are pushed. */
 void rw_ingest_expect_lines(struct rw_ingest *in, struct rw_str text);
 /* `why` is static. Returns false. */

@@ -199,7 +199,8 @@ static void refuse_at_cuts(struct rw_ingest *in, const struct rw_line_wrapping *
     const bool is_piece = in->is_unfinished || rw_line_is_piece(&in->fields, w);
     if (is_piece)
         rw_ingest_cuts_put(in->options.refused_pieces, stream);
-    if (is_piece || goes_on)
+    in->is_piece = is_piece || goes_on;
+    if (in->is_piece)
         in->why_unchecked = rw_ingest_why_no_pieces(in);
     else if (in->options.ignored_fields.n > 0 && rw_ingest_is_json_tail(w->text))
         in->why_unchecked = RW_INGEST_PIECE;

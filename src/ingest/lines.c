@@ -133,7 +133,7 @@ static bool push_columns(struct rw_ingest *in, struct rw_str line)
         const struct rw_line_field *f = &r->fields[i],
                                    *same = i - first < usual.n ? &usual.fields[i - first] : NULL;
         may_store &= in->options.ignored_fields.n <= 0 || !rw_ingest_ignores_header(in, f->name);
-        if (in->masker && rw_mask_has_field(in->masker, f->name))
+        if (rw_ingest_masks_column(in, f->name))
             in->why_unchecked = RW_MASK_UNCHECKED("a masked field is a column of the line");
         if (!same || same->value.text.p != f->value.text.p || !rw_str_eq(same->name, f->name))
             push_column(in, f);
@@ -198,17 +198,14 @@ static struct rw_str mask_before_copying(struct rw_ingest *in, struct rw_str lin
     return masked;
 }
 
-static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t opening)
+static bool add_with_copies(struct rw_ingest *in, struct rw_str line, struct rw_line_wrapping w,
+                            uint64_t stream, uint64_t opening)
 {
-    struct rw_line_wrapping w = rw_line_unwrap(&in->fields);
-    if (w.text.p && rw_ingest_join_document(in, &line, &w))
-        return true;
-    const uint64_t stream = rw_ingest_stream(in, &w);
     struct rw_buf masked = {0};
-    if (in->masker) {
+    if (in->masker)
         in->masker->are_marks_read = true;
+    if (in->masker || in->router)
         line = mask_before_copying(in, line, &w, &masked);
-    }
     const struct rw_ingest_mark mark = rw_ingest_mark(in);
     if (hides_service(&in->fields, &w))
         push_wrapped_service(in, w.text);
@@ -219,6 +216,20 @@ static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t openin
                            : rw_ingest_add(in, follow_entry(in, line, &w, stream), line);
     rw_ingest_pop(in, mark);
     rw_buf_deinit(&masked);
+    return added;
+}
+
+static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t opening)
+{
+    struct rw_line_wrapping w = rw_line_unwrap(&in->fields);
+    if (w.text.p && rw_ingest_join_document(in, &line, &w))
+        return true;
+    const uint64_t stream = rw_ingest_stream(in, &w);
+    bool added = add_with_copies(in, line, w, stream, opening);
+    while (rw_ingest_must_repeat(in)) {
+        in->batches.failed |= rw_ingest_parse(in, line, &in->fields) != RW_OK;
+        added = add_with_copies(in, line, rw_line_unwrap(&in->fields), stream, opening);
+    }
     return added;
 }
 

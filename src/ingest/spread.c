@@ -76,9 +76,9 @@ static struct rw_str find_value(struct rw_ingest *in, const struct rw_str *names
     return RW_STR_NULL;
 }
 
-int32_t rw_spread_partition(struct rw_ingest *in, int64_t time_ms, struct rw_str line)
+int32_t rw_spread_partition(struct rw_ingest *in, const struct rw_ingest_options *o,
+                            int64_t time_ms, struct rw_str line)
 {
-    const struct rw_ingest_options *o = &in->options;
     uint64_t turn = 0;
     if (o->partitions <= 1)
         return 0;
@@ -91,6 +91,6 @@ int32_t rw_spread_partition(struct rw_ingest *in, int64_t time_ms, struct rw_str
         if (value.n > 0)
             return rw_murmur2_partition(rw_slice(value.p, (size_t)value.n), o->partitions);
     }
-    const int32_t usual = (int32_t)((o->sender + turn) % (uint64_t)o->partitions);
+    const int32_t usual = (int32_t)((in->options.sender + turn) % (uint64_t)o->partitions);
     return o->spread.stand_ins ? o->spread.stand_ins[usual] : usual;
 }

@@ -4,6 +4,7 @@
 #include "base/slice.h"
 
 struct rw_ingest;
+struct rw_ingest_options;
 
 enum rw_spread_by {
     RW_SPREAD_UNSAID, /* as by connection */
@@ -26,5 +27,7 @@ struct rw_spread {
 
 /* False: it is none of RW_SPREAD_WORDS. */
 bool rw_spread_parse(struct rw_str text, struct rw_spread *ret_spread);
-/* Of the entry whose headers are pushed. Without the service or key, its connection's. */
-int32_t rw_spread_partition(struct rw_ingest *in, int64_t time_ms, struct rw_str line);
+/* Of the entry whose headers are pushed. Without the service or key, its connection's. `o` are the
+ * options of its topic. */
+int32_t rw_spread_partition(struct rw_ingest *in, const struct rw_ingest_options *o,
+                            int64_t time_ms, struct rw_str line);

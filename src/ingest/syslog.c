@@ -75,12 +75,8 @@ static void push_level(struct rw_ingest *in, struct rw_str severity)
         rw_ingest_push_metadata(in, RW_STR_LIT("syslog_severity"), severity);
 }
 
-void rw_ingest_syslog(struct rw_ingest *in, struct rw_str message, struct rw_str sender)
+static void add_message(struct rw_ingest *in, struct rw_str message, struct rw_str sender)
 {
-    while (message.n && memchr("\r\n", message.p[message.n - 1], 3))
-        message.n--;
-    if (!message.n)
-        return;
     struct rw_buf masked = {0};
     message = parse_header(rw_ingest_mask_early(in, message, &masked), &in->fields);
     struct rw_ingest_mark mark = rw_ingest_mark(in);
@@ -108,10 +104,23 @@ void rw_ingest_syslog(struct rw_ingest *in, struct rw_str message, struct rw_str
     rw_buf_deinit(&masked);
 }
 
+void rw_ingest_syslog(struct rw_ingest *in, struct rw_str message, struct rw_str sender)
+{
+    while (message.n && memchr("\r\n", message.p[message.n - 1], 3))
+        message.n--;
+    if (!message.n)
+        return;
+    do
+        add_message(in, message, sender);
+    while (rw_ingest_must_repeat(in));
+}
+
 void rw_ingest_syslog_piece(struct rw_ingest *in, struct rw_str piece, struct rw_str sender)
 {
+    in->is_piece = true;
     if (in->masker)
         rw_ingest_reject(in, RW_MASK_UNCHECKED("a message is longer than 256 KiB"));
     else
         rw_ingest_syslog(in, piece, sender);
+    in->is_piece = false;
 }

@@ -2,12 +2,18 @@
 #include "meta/guards.h"
 
 #include "base/arena.h"
+#include "meta/routing.h"
 #include "meta/schemas.h"
 #include "meta/validation.h"
 
 static bool sets_masks(const struct rw_pair *setting)
 {
     return rw_key_is_mask(setting->name) && setting->value.n > 0;
+}
+
+static bool sets_routes(const struct rw_pair *setting)
+{
+    return rw_str_is(setting->name, RW_ROUTES_KEY) && setting->value.n > 0;
 }
 
 const struct rw_guard rw_guards[RW_GUARDS] = {
@@ -17,6 +23,9 @@ const struct rw_guard rw_guards[RW_GUARDS] = {
     [RW_GUARD_SCHEMAS] = {rw_setting_demands_schemas, RW_SCHEMAS_FEATURE, "Checks of schemas",
                           "a broker is refused because it would not check records' schemas: "
                           "upgrade it, or turn schema validation off in all topics"},
+    [RW_GUARD_ROUTES] = {sets_routes, RW_ROUTES_FEATURE, "Routes",
+                         "a broker is refused because it would ignore the topics' routes: upgrade "
+                         "it, or remove rollway.routes from all topics"},
 };
 
 static bool is_among(const struct rw_pair *p, const struct rw_pair *all, size_t n)

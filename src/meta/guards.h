@@ -1,7 +1,7 @@
 /*
- * A guard is a kind of setting by which a topic keeps records out: masks, or the demand for
- * schemas. One leader that ignored it would defeat it, so a guard and such a broker exclude each
- * other.
+ * A guard is a kind of setting by which a topic keeps records out: masks, routes, or the demand
+ * for schemas. One leader that ignored it would defeat it, so a guard and such a broker exclude
+ * each other.
  */
 #pragma once
 
@@ -15,7 +15,7 @@ struct rw_guard {
     const char *warning; /* of a controller that keeps a broker out */
 };
 
-enum { RW_GUARD_MASKS, RW_GUARD_SCHEMAS, RW_GUARDS };
+enum { RW_GUARD_MASKS, RW_GUARD_SCHEMAS, RW_GUARD_ROUTES, RW_GUARDS };
 extern const struct rw_guard rw_guards[RW_GUARDS];
 
 bool rw_topic_has_guard(const struct rw_meta_topic *t, const struct rw_guard *g);

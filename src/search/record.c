@@ -18,6 +18,7 @@
 #include "line/message_field.h"
 #include "line/nested.h"
 #include "line/parse.h"
+#include "line/routed_label.h"
 #include "search/header_labels.h"
 #include "search/key.h"
 #include "search/level.h"
@@ -557,6 +558,8 @@ static void derive_service(struct rw_search_record *r)
         read_message(r);
         name = find_any(r, r->n_outer, r->fields.n, rw_service_names);
     }
+    if (!name.p)
+        name = find_field(r, r->n_labels, RW_STR_LIT(RW_LINE_ROUTED_LABEL));
     if (!r->fields.at[SERVICE_AT].value.p) /* read_message() may have set it */
         r->fields.at[SERVICE_AT].value = name.p ? name : r->topic;
 }
@@ -935,7 +938,8 @@ bool rw_search_next_header_value(struct rw_slice *headers, struct rw_str *ret_va
 {
     struct rw_record_header h;
     while (headers->n && rw_record_next_header(headers, &h) == 1)
-        if (!IS(h.key, RW_SEARCH_HEADER_NS) && !IS(h.key, RW_SEARCH_HEADER_LEVEL)) {
+        if (!IS(h.key, RW_SEARCH_HEADER_NS) && !IS(h.key, RW_SEARCH_HEADER_LEVEL) &&
+            !IS(h.key, RW_LINE_ROUTED_LABEL)) {
             *ret_value = rw_text_of(h.value);
             return true;
         }

@@ -1,6 +1,7 @@
 /* What a record's headers say about the stream that it is of. Pure. */
 #pragma once
 
+#include "line/routed_label.h"
 #include "line/text.h"
 #include "line/wrapper.h"
 #include "search/record.h"
@@ -17,6 +18,7 @@ static inline uint64_t rw_search_stream_of_headers(struct rw_slice headers)
         if (is_metadata ? rw_line_names_stream((struct rw_str){h.key.p + n, h.key.n - n})
                         : !rw_str_is(h.key, RW_SEARCH_HEADER_NS) &&
                               !rw_str_is(h.key, RW_SEARCH_HEADER_LEVEL) &&
+                              !rw_str_is(h.key, RW_LINE_ROUTED_LABEL) &&
                               !rw_str_is(h.key, "detected_level") && !rw_line_is_level(h.key))
             sum += rw_line_stream_part(h.key, rw_text_of(h.value));
     }

@@ -35,9 +35,9 @@ def _():
 @scenario("a busy provider is asked again, with a backoff and for a limited time")
 def _():
     same((0, 3), (run("topic list", failures=[429, 503]).returncode, len(provider.asked)))
-    done = run("topic list", "sasl.login.retry.backoff.max.ms=1000", failures=[503] * 100)
+    done = run("topic list", "sasl.login.retry.backoff.max.ms=8000", failures=[503] * 100)
     assert done.returncode and "503: not_now: the provider's own words" in done.stderr, done
-    assert len(provider.asked) <= 8, provider.asked
+    assert 2 <= len(provider.asked) <= 8, provider.asked
 
 
 @scenario("wrong credentials are not retried, and the provider's error is shown")

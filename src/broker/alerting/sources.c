@@ -5,6 +5,7 @@
 #include "broker/alerting/authors.h"
 #include "broker/alerting/topics.h"
 #include "broker/authorization/access.h"
+#include "broker/search/routed.h"
 
 /* A query that cannot be read searches nothing, and its evaluation says why. */
 static bool find_reach(const struct rw_shard *s, struct rw_book_watch *w)
@@ -17,7 +18,8 @@ static bool find_reach(const struct rw_shard *s, struct rw_book_watch *w)
     bool is_found = rc != RW_E_NOMEM;
     for (size_t i = 0; !rc && is_found && i < c.n_searches; i++) {
         struct rw_query *q = rw_condition_search(&c, i);
-        is_found = q && rw_alerting_add_reach(s, q, w->group->topics, &w->reach);
+        is_found = q && rw_search_cover_routes(s, NULL, q, NULL) != RW_E_NOMEM &&
+                   rw_alerting_add_reach(s, q, w->group->topics, &w->reach);
         rw_query_free(q);
     }
     rw_arena_deinit(&arena);

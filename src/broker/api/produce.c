@@ -236,6 +236,24 @@ static bool precheck(struct rw_request *req, const struct rw_meta_topic *topic,
     return !is_watched || checker.has_no_doubt;
 }
 
+/* RW_E_NOT_FOUND: the lines were routed from a topic that is gone, and with it its masks. */
+static int find_masks(struct rw_request *req, const struct rw_meta_topic *topic,
+                      struct rw_masks **ret_masks)
+{
+    const struct rw_str from = ((const struct rw_produce_request *)req->in)->routed_from;
+    const struct rw_meta_topic *named =
+        from.n > 0 ? rw_meta_topic(&req->shard->view->meta, from) : NULL;
+    return from.n > 0 && !named ? RW_E_NOT_FOUND
+                                : rw_routed_masks(req->shard, named, topic, ret_masks);
+}
+
+static const char *words_for_unchecked(int code)
+{
+    if (code == RW_E_NOT_FOUND)
+        return "the topic that the lines were routed from does not exist";
+    return code == RW_E_INVAL ? RW_MASKS_UNUSABLE : "out of memory";
+}
+
 /* On the request's shard: what can be done before the partition is asked. False: no memory. */
 static bool produce_check(struct rw_request *req, struct produce *produce,
                           const struct rw_meta_topic *topic, struct produce_item *item)
@@ -252,7 +270,7 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     const struct rw_schema_rules rules = rw_schema_rules_of(item->is_restored ? NULL : topic);
     const bool needs_schemas = rw_schema_rules_demand(rules);
     const bool needs_check = !item->is_restored && !take_as_own(req, a);
-    int rc = rw_topic_masks(req->shard, topic, &plan.masks);
+    int rc = find_masks(req, topic, &plan.masks);
     if (needs_check && plan.masks)
         a->args.check = plan.deferred = rw_partition_defer_check(
             req->shard, topic, plan.bytes, a->args.allow_zstd, &req->arena, &recode);
@@ -272,7 +290,7 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
         rc = plan_for_own(req->shard, topic, a, &plan);
     if (rc) {
         item->refusal = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
-        item->why = rc == RW_E_INVAL ? RW_MASKS_UNUSABLE : "out of memory";
+        item->why = words_for_unchecked(rc);
     } else if ((plan.masks || needs_schemas) && !a->args.built && !plan.deferred &&
                (!plan.check || plan.check->code)) {
         refuse_unchecked(item);

@@ -3,6 +3,7 @@
 #include "broker/authorization/settings.h"
 #include "config/hidden.h"
 #include "meta/masking.h"
+#include "meta/routing.h"
 #include "meta/schemas.h"
 #include "wire/backup.h"
 
@@ -129,6 +130,11 @@ static int16_t judge_described(struct rw_request *req, void *item)
         return rw_may(req->shard, req->principal, RW_OP_ALTER, RW_ON_CLUSTER, RW_CLUSTER_NAME)
                    ? RW_KERR_NONE
                    : RW_KERR_CLUSTER_AUTHORIZATION_FAILED;
+    /* A collector has to obey the routes, whether or not it may see the other settings. */
+    if (r->resource_type == TOPIC_SETTINGS && r->n_configuration_keys == 1 &&
+        rw_str_is(r->configuration_keys[0], RW_ROUTES_KEY) &&
+        rw_may_quietly(req->shard, req->principal, RW_OP_WRITE, RW_ON_TOPIC, r->resource_name))
+        return RW_KERR_NONE;
     return judge_settings(req, r->resource_type, r->resource_name);
 }
 

@@ -14,6 +14,7 @@
 #include "meta/balancer.h"
 #include "meta/brokers.h"
 #include "meta/levels.h"
+#include "meta/routing.h"
 #include "meta/schemas.h"
 #include "meta/trash.h"
 
@@ -67,7 +68,7 @@ static void add_abilities(struct rw_broker_registration_request *r, const char *
 struct rw_broker_registration_request *rw_registration_request(struct rw_uplink *u)
 {
     static const char *const always[] = {RW_MASK_FEATURE, RW_SCHEMAS_FEATURE, RW_TRASH_FEATURE,
-                                         RW_LIMITS_FEATURE};
+                                         RW_LIMITS_FEATURE, RW_ROUTES_FEATURE};
     static const char *const in_cluster[] = {RW_BALANCER_FEATURE, RW_ALERTS_FEATURE,
                                              RW_USER_GROUPS_FEATURE};
     struct rw_store *store = u->broker->store;

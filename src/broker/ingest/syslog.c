@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/audit/audit.h"
+#include "broker/authorization/access.h"
 #include "broker/authorization/attribution.h"
 #include "broker/connection/conn.h"
 #include "broker/authentication/open_ports.h"
@@ -37,9 +38,18 @@
 
 #define NO_USER "no client certificate, and rollway.syslog.user is not set"
 
+/* In a queue it is followed by its texts: the address, the user with a NUL, and the message. */
+struct message_head {
+    uint32_t n;
+    uint16_t address_n, user_n; /* user_n 0: it has no certificate */
+    uint16_t denied;            /* see rw_ingest.denied; set before each write */
+    bool is_piece;
+    uint8_t ip[16];
+};
+
 struct queue {
     struct receiver *receiver;
-    struct rw_buf gathered, writing; /* address and message, each after its length, and is_piece */
+    struct rw_buf gathered, writing;
     struct rw_ingest_write write;
     struct rw_timer timer; /* armed while there are messages and no write is under way */
     bool failing;
@@ -160,12 +170,19 @@ static void tell_refusal(struct receiver *s, const struct rw_net_peer *from, con
 }
 
 /* certified: the user of its certificate, if any. */
-static bool may_send(struct receiver *s, const struct rw_net_peer *from, const char *certified)
+static struct rw_principal principal_of(const struct receiver *s, const uint8_t ip[16],
+                                        const char *certified)
 {
     struct rw_principal who = syslog_user(s);
-    struct rw_err why;
     who.name = certified ? certified : who.name;
-    memcpy(who.ip, from->ip, sizeof(who.ip));
+    memcpy(who.ip, ip, sizeof(who.ip));
+    return who;
+}
+
+static bool may_send(struct receiver *s, const struct rw_net_peer *from, const char *certified)
+{
+    const struct rw_principal who = principal_of(s, from->ip, certified);
+    struct rw_err why;
     if (!certified && !rw_gates_admit_syslog(s->shard->broker->gates, s->shard->config)) {
         rw_audit_refused_login(s->shard, from, NULL, "syslog", NO_USER);
         tell_refusal(s, from, NO_USER);
@@ -191,12 +208,20 @@ static int64_t quota_wait_us(struct receiver *s, size_t bytes)
     return QUOTA_LOOK_US;
 }
 
-static void gather(struct receiver *s, struct rw_str message, bool is_piece,
-                   const struct rw_net_peer *from)
+static size_t size_of(const struct message_head *head)
 {
-    size_t address_n = address_length(from);
-    size_t size = 9 + address_n + (size_t)message.n;
-    struct queue *q = queue_of(s, from->text, address_n);
+    return sizeof(*head) + head->address_n + head->user_n + head->n;
+}
+
+static void gather(struct receiver *s, struct rw_str message, bool is_piece,
+                   const struct rw_net_peer *from, const char *certified)
+{
+    struct message_head head = {(uint32_t)message.n, (uint16_t)address_length(from),
+                                (uint16_t)(certified ? strlen(certified) + 1 : 0),
+                                .is_piece = is_piece};
+    const size_t size = size_of(&head);
+    struct queue *q = queue_of(s, from->text, head.address_n);
+    memcpy(head.ip, from->ip, sizeof(head.ip));
     if (!rw_buf_reserve(&q->gathered, size)) {
         q->gathered.failed = false;
         warn(s, "out of memory: a message is lost", "peer", from->text);
@@ -204,25 +229,25 @@ static void gather(struct receiver *s, struct rw_str message, bool is_piece,
     }
     if (!q->gathered.n && !q->writing.n)
         rw_timer_start_in(s->shard->loop, &q->timer, LINGER_US);
-    rw_buf_add_be32(&q->gathered, (uint32_t)address_n);
-    rw_buf_add(&q->gathered, from->text, address_n);
-    rw_buf_add_be32(&q->gathered, (uint32_t)message.n);
+    rw_buf_add(&q->gathered, &head, sizeof(head));
+    rw_buf_add(&q->gathered, from->text, head.address_n);
+    if (certified)
+        rw_buf_add(&q->gathered, certified, head.user_n);
     rw_buf_add(&q->gathered, message.p, (size_t)message.n);
-    rw_buf_add_u8(&q->gathered, is_piece);
     s->queued_bytes += size;
 }
 
 static void gather_datagram(void *arg, struct rw_str message, const struct rw_net_peer *from)
 {
     if (may_send(arg, from, NULL))
-        gather(arg, message, false, from);
+        gather(arg, message, false, from, NULL);
     apply_back_pressure(arg);
 }
 
 static void gather_frame(const struct sender *c, struct rw_str message, bool is_piece)
 {
     if (may_send(c->receiver, &c->sock->peer, c->sock->user))
-        gather(c->receiver, message, is_piece, &c->sock->peer);
+        gather(c->receiver, message, is_piece, &c->sock->peer, c->sock->user);
 }
 
 static void close_sender(struct sender *c)
@@ -338,20 +363,33 @@ static void accept_sender(void *arg, struct rw_sock *take_sock)
 
 /* ---- writing ---- */
 
-static struct rw_str take_text(const struct rw_buf *from, size_t *at)
+static void judge_senders(struct rw_ingest_write *w)
 {
-    struct rw_str text = {(const char *)from->p + *at + 4, (int32_t)rw_load_be32(from->p + *at)};
-    *at += 4 + (size_t)text.n;
-    return text;
+    struct queue *q = RW_CONTAINER(w, struct queue, write);
+    struct message_head head;
+    for (size_t at = 0; w->n_targets > 0 && at < q->writing.n; at += size_of(&head)) {
+        uint8_t *p = q->writing.p + at;
+        memcpy(&head, p, sizeof(head));
+        const char *user = head.user_n ? (const char *)p + sizeof(head) + head.address_n : NULL;
+        const struct rw_principal who = principal_of(q->receiver, head.ip, user);
+        head.denied = rw_access_is_checked(w->shard) ? rw_ingest_denied_topics(w, &who) : 0;
+        memcpy(p, &head, sizeof(head));
+    }
 }
 
 /* On a worker. */
 static void decode_messages(struct rw_ingest_write *w)
 {
     const struct rw_buf *messages = &RW_CONTAINER(w, struct queue, write)->writing;
-    for (size_t at = 0; at < messages->n;) {
-        const struct rw_str address = take_text(messages, &at), message = take_text(messages, &at);
-        (messages->p[at++] ? rw_ingest_syslog_piece : rw_ingest_syslog)(&w->in, message, address);
+    struct message_head head;
+    w->in.rejects_denied = true;
+    for (size_t at = 0; at < messages->n; at += size_of(&head)) {
+        memcpy(&head, messages->p + at, sizeof(head));
+        const struct rw_str address = {(const char *)messages->p + at + sizeof(head),
+                                       head.address_n};
+        const struct rw_str message = {address.p + address.n + head.user_n, (int32_t)head.n};
+        w->in.denied = head.denied;
+        (head.is_piece ? rw_ingest_syslog_piece : rw_ingest_syslog)(&w->in, message, address);
     }
 }
 
@@ -405,6 +443,7 @@ static void write_gathered(struct rw_timer *t)
                                         .patient = true,
                                         .wraps_lines = &q->receiver->wraps_lines,
                                         .by = syslog_user(q->receiver),
+                                        .judge_senders = judge_senders,
                                         .decode = decode_messages,
                                         .done = write_ended};
     rw_ingest_write_start(&q->write);

@@ -9,19 +9,16 @@
 #include "base/assert.h"
 #include "broker/authorization/needs.h"
 #include "broker/controller_link/creation.h"
-#include "base/mem.h"
 #include "broker/ingest/cut_lines.h"
+#include "broker/ingest/targets.h"
 #include "broker/metrics/metrics.h"
-#include "broker/route/masks.h"
-#include "line/wrapped_header.h"
-#include "meta/restoring.h"
 #include "meta/schemas.h"
-#include "serde/record.h"
 
 enum { TIMEOUT_US = 30000000, HURRIED_US = 5000000 };
 
 struct rw_ingest_part {
     struct rw_ingest_write *write;
+    const struct rw_ingest_options *options; /* of its topic */
     struct rw_route_append append;
 };
 
@@ -33,16 +30,9 @@ static void send_to_leaders(struct rw_job *job);
 static void report(struct rw_shard *s, struct rw_msg *m);
 static void send_back(struct rw_ingest_write *w);
 
-static void set_error(struct rw_ingest_write *w, int code, const char *why)
-{
-    if (!w->in.err.code)
-        rw_err_set(&w->in.err, code, "topic '%.*s': %s", w->topic.n > 250 ? 250 : (int)w->topic.n,
-                   w->topic.p, why);
-}
-
 static void give_up(struct rw_ingest_write *w, int code, const char *why)
 {
-    set_error(w, code, why);
+    rw_ingest_topic_error(&w->in.err, code, w->topic, why);
     send_back(w);
 }
 
@@ -141,139 +131,57 @@ static void topic_created(struct rw_creation *c)
 
 /* ---- decoding ---- */
 
-static void take_default_spread(struct rw_ingest_write *w)
-{
-    const struct rw_config_key *key =
-        rw_config_find(RW_SCOPE_BROKER, RW_STR_LIT("rollway.ingest.spread"));
-    enum rw_config_source source;
-    /* Apache Kafka's controller stores any value. */
-    if (!rw_spread_parse(rw_str(rw_config_value(w->shard->config, key, &source)),
-                         &w->options.spread))
-        w->options.spread.by = RW_SPREAD_BY_CONNECTION;
-}
-
-static bool takes_writes(const struct rw_meta_partition *p, int32_t min_insync_replicas)
-{
-    return p->leader != RW_META_NO_LEADER &&
-           (p->n_isr >= min_insync_replicas || p->n_isr == p->n_replicas);
-}
-
-/* Lines without a key avoid partitions that take no writes. A sender has one stand-in for each, so
- * that its lines stay in order there. Without memory for that, they wait as those with a key do. */
-static void find_stand_ins(struct rw_ingest_write *w, const struct rw_meta_topic *topic,
-                           int32_t min_insync_replicas)
-{
-    const size_t n = (size_t)topic->n_partitions;
-    size_t n_open = 0;
-    for (size_t i = 0; i < n; i++)
-        n_open += takes_writes(&topic->partitions[i], min_insync_replicas);
-    int32_t *stand_ins =
-        n_open && n_open < n ? rw_arena_array(&w->arena, n + n_open, sizeof(*stand_ins)) : NULL;
-    w->options.spread.stand_ins = stand_ins;
-    if (!stand_ins)
-        return;
-    int32_t *open = stand_ins + n;
-    for (size_t i = 0, k = 0; i < n; i++)
-        if (takes_writes(&topic->partitions[i], min_insync_replicas))
-            open[k++] = (int32_t)i;
-    for (size_t i = 0; i < n; i++)
-        stand_ins[i] = takes_writes(&topic->partitions[i], min_insync_replicas)
-                           ? (int32_t)i
-                           : open[(w->options.sender / n + i) % n_open];
-}
-
-/* False: the write has been given up. */
-static bool find_masks(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
-{
-    int rc = rw_topic_masks(w->shard, topic, &w->options.masks);
-    if (rc == RW_OK && (w->options.masks || w->options.ignored_fields.n > 0)) {
-        w->options.refused_pieces = rw_cut_lines_copy(w->shard->broker->cut_lines);
-        w->options.cuts_scope = rw_hash_str(w->topic);
-        rc = w->options.refused_pieces ? RW_OK : RW_E_NOMEM;
-    }
-    if (rc)
-        give_up(w, RW_E_AGAIN, rc == RW_E_INVAL ? RW_MASKS_UNUSABLE : "out of memory");
-    return rc == RW_OK;
-}
-
-/* Lines are text without a key, so one verdict holds for all. False: the write has been given up.
- */
-static bool pass_schema_rules(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
-{
-    w->passed = rw_schema_rules_of(topic);
-    const bool lack_schema = w->passed.parts[RW_RECORD_VALUE];
-    rw_metric_add(w->shard->metrics, RW_METRIC_SCHEMA_WRITES_REFUSED, lack_schema);
-    if (w->wraps_lines && lack_schema && !*w->wraps_lines)
-        rw_diag(
-            w->shard->env->diag, RW_WARN, "ingest",
-            "the topic validates schemas, so lines are stored in the header " RW_LINE_WRAPPED_HEADER
-            ", where search finds them; turn validation off for it",
-            rw_kv_str("topic", topic->name));
-    if (w->wraps_lines)
-        *w->wraps_lines = w->options.wraps_lines = lack_schema;
-    if (w->wraps_lines || !lack_schema)
-        return true;
-    give_up(w, RW_E_INVAL,
-            "every record is refused: the topic validates schemas, and lines of logs have no "
-            "schema id");
-    return false;
-}
-
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
 {
-    if (rw_topic_is_being_restored(topic)) {
-        give_up(w, RW_E_AGAIN, "it is being restored");
+    if (!rw_ingest_find_targets(w, topic)) {
+        send_back(w);
         return;
     }
-    if (!pass_schema_rules(w, topic) || !find_masks(w, topic))
-        return;
-    struct rw_topic_config config;
-    if (rw_topic_config_of(w->shard->config, topic, &config)) {
-        give_up(w, RW_E_NOMEM, "out of memory");
-        return;
-    }
-    const struct rw_append_args args = {.allow_zstd = true, .now_ms = rw_shard_wall_ms(w->shard)};
-    struct rw_recode stored = rw_topic_codec(&config, RW_CODEC_ZSTD);
-    rw_log_rules(&config.log, &args, &w->options.rules);
-    w->options.retention_ms = config.log.retention_ms;
-    w->options.codec = stored.codec;
-    w->options.level = config.compression == RW_COMPRESSION_PRODUCER ? 1 : stored.level;
-    w->options.partitions = topic->n_partitions;
-    w->topic_id = topic->id;
-    if (w->options.spread.by == RW_SPREAD_UNSAID && topic->n_partitions > 1)
-        take_default_spread(w);
-    find_stand_ins(w, topic, config.min_insync_replicas);
+    if (w->judge_senders)
+        w->judge_senders(w);
+    else
+        w->denied = rw_ingest_denied_topics(w, &w->by);
     w->job = (struct rw_job){.work = decode_and_check, .done = send_to_leaders};
     rw_shard_submit(w->shard, RW_JOB_COMPUTE, &w->job);
 }
 
-/* Gives each partition that has batches a part with room for them. Returns the parts by partition;
+/* Gives each partition that has batches a part with room for them. Returns the parts by batch;
  * NULL: no memory. */
 static struct rw_ingest_part **make_parts(struct rw_ingest_write *w)
 {
-    const size_t n_batches = w->in.n_batches, n_partitions = (size_t)w->options.partitions;
-    struct rw_ingest_part **by_partition = (struct rw_ingest_part **)rw_arena_array(
-        &w->arena, n_partitions, sizeof(struct rw_ingest_part *));
+    const size_t n_batches = w->in.n_batches;
+    size_t first[2 + RW_ROUTE_TOPICS_MAX] = {0}; /* by topic: its place in by_partition */
+    for (int i = 0; i <= w->n_targets; i++)
+        first[i + 1] = first[i] + (size_t)rw_ingest_options_of(&w->in, i)->partitions;
+    const size_t n_partitions = first[w->n_targets + 1];
+    struct rw_ingest_part **by_batch = (struct rw_ingest_part **)rw_arena_array(
+        &w->arena, n_batches + n_partitions, sizeof(struct rw_ingest_part *));
     struct rw_route_batch *room = rw_arena_array(&w->arena, n_batches, sizeof(*room));
     w->parts = rw_arena_array(&w->arena, n_batches < n_partitions ? n_batches : n_partitions,
                               sizeof(*w->parts));
-    if (!by_partition || !room || !w->parts)
+    if (!by_batch || !room || !w->parts)
         return NULL;
+    struct rw_ingest_part **by_partition = by_batch + n_batches;
     for (size_t i = 0; i < n_batches; i++) {
-        const int32_t index = w->in.checks[i].partition;
-        if (!by_partition[index]) {
-            by_partition[index] = &w->parts[w->n_parts++];
-            *by_partition[index] = (struct rw_ingest_part){
-                w, {.topic_id = w->topic_id, .index = index, .passed = w->passed}};
+        const struct rw_ingest_check *c = &w->in.checks[i];
+        struct rw_ingest_part **part = &by_partition[first[c->topic] + (size_t)c->partition];
+        if (!*part) {
+            *part = &w->parts[w->n_parts++];
+            **part = (struct rw_ingest_part){w,
+                                             rw_ingest_options_of(&w->in, c->topic),
+                                             {.topic_id = w->topic_ids[c->topic],
+                                              .index = c->partition,
+                                              .passed = w->passed[c->topic]}};
         }
-        by_partition[index]->append.n++;
+        (*part)->append.n++;
+        by_batch[i] = *part;
     }
     for (struct rw_ingest_part *p = w->parts; p < w->parts + w->n_parts; p++) {
         p->append.batches = room;
         room += p->append.n;
         p->append.n = 0;
     }
-    return by_partition;
+    return by_batch;
 }
 
 /* The log's checks are made here, so that its shard need not decompress anything. */
@@ -281,27 +189,32 @@ static void decode_and_check(struct rw_job *job)
 {
     struct rw_ingest_write *w = RW_CONTAINER(job, struct rw_ingest_write, job);
     rw_ingest_init(&w->in, &w->options);
+    if (w->in.err.code == RW_E_INVAL && w->options.routes.n > 0 && !w->in.router)
+        w->in.err.code = RW_E_AGAIN; /* the fault is not the sender's */
+    w->in.denied = w->denied;
     w->decode(w);
     if (rw_ingest_finish(&w->in) != RW_OK || w->in.n_batches == 0)
         return;
     struct rw_ingest_part **parts = make_parts(w);
     struct rw_append_check *checks = rw_arena_array(&w->arena, w->in.n_batches, sizeof(*checks));
     if (!parts || !checks) {
-        set_error(w, RW_E_NOMEM, "out of memory");
+        rw_err_set(&w->in.err, RW_E_NOMEM, "out of memory");
         return;
     }
     uint8_t *bytes = w->in.batches.p;
     for (size_t i = 0; i < w->in.n_batches; i++) {
         const struct rw_ingest_check *found = &w->in.checks[i];
-        struct rw_route_append *a = &parts[found->partition]->append;
+        struct rw_route_append *a = &parts[i]->append;
         struct rw_route_batch *batch = &a->batches[a->n++];
-        checks[i] = (struct rw_append_check){.rules = w->options.rules, .result = found->result};
+        checks[i] =
+            (struct rw_append_check){.rules = parts[i]->options->rules, .result = found->result};
         batch->bytes = bytes;
         batch->n = RW_BATCH_PREFIX_SIZE + rw_load_be32(bytes + RW_BATCH_PREFIX_SIZE - 4);
         batch->check = &checks[i];
         if (found->code)
-            set_error(w, found->code,
-                      found->result.why ? found->result.why : rw_code_text(found->code));
+            rw_ingest_topic_error(&w->in.err, found->code, parts[i]->options->topic,
+                                  found->result.why ? found->result.why
+                                                    : rw_code_text(found->code));
         bytes += batch->n;
     }
 }
@@ -310,13 +223,23 @@ static void decode_and_check(struct rw_job *job)
 
 static void append_ended(struct rw_route_append *a)
 {
-    struct rw_ingest_write *w = RW_CONTAINER(a, struct rw_ingest_part, append)->write;
+    const struct rw_ingest_part *part = RW_CONTAINER(a, struct rw_ingest_part, append);
+    struct rw_ingest_write *w = part->write;
     if (a->error)
-        set_error(w, RW_E_AGAIN, a->why);
+        rw_ingest_topic_error(&w->in.err, RW_E_AGAIN, part->options->topic, a->why);
     if (--w->n_appending > 0)
         return;
     rw_timer_stop(w->shard->loop, &w->patience);
     report(w->shard, &w->msg);
+}
+
+static bool is_dead_beside_others(const struct rw_shard *s, const struct rw_route_append *a)
+{
+    const struct rw_meta_topic *topic = rw_meta_topic_by_id(&s->view->meta, a->topic_id);
+    bool has_stand_in = false;
+    for (int32_t i = 0; topic && i < topic->n_partitions; i++)
+        has_stand_in |= topic->partitions[i].leader != RW_META_NO_LEADER;
+    return has_stand_in && topic->partitions[a->index].leader == RW_META_NO_LEADER;
 }
 
 /* The write fails, and its door's next one goes to a stand-in. Else one dead partition would fill
@@ -324,12 +247,10 @@ static void append_ended(struct rw_route_append *a)
 static void review_patience(struct rw_timer *t)
 {
     struct rw_ingest_write *w = RW_CONTAINER(t, struct rw_ingest_write, patience);
-    const struct rw_meta_topic *topic = rw_meta_topic_by_id(&w->shard->view->meta, w->topic_id);
-    bool has_stand_in = false;
-    for (int32_t i = 0; topic && i < topic->n_partitions; i++)
-        has_stand_in |= topic->partitions[i].leader != RW_META_NO_LEADER;
-    for (struct rw_ingest_part *p = w->parts; has_stand_in && p < w->parts + w->n_parts; p++)
-        if (topic->partitions[p->append.index].leader == RW_META_NO_LEADER)
+    for (struct rw_ingest_part *p = w->parts; p < w->parts + w->n_parts; p++)
+        if (p->options->spread.by != RW_SPREAD_BY_KEY &&
+            p->options->spread.by != RW_SPREAD_BY_SERVICE &&
+            is_dead_beside_others(w->shard, &p->append))
             p->append.timeout_us = 0;
     rw_timer_start_in(w->shard->loop, t, TIMEOUT_US);
 }
@@ -343,8 +264,7 @@ static void send_to_leaders(struct rw_job *job)
     }
     w->n_appending = w->n_parts;
     w->patience.fire = review_patience;
-    if (w->patient && w->options.spread.by != RW_SPREAD_BY_KEY &&
-        w->options.spread.by != RW_SPREAD_BY_SERVICE)
+    if (w->patient)
         rw_timer_start_in(w->shard->loop, &w->patience, TIMEOUT_US);
     for (struct rw_ingest_part *p = w->parts; p < w->parts + w->n_parts; p++) {
         p->append.timeout_us = w->is_hurried ? HURRIED_US : w->patient ? INT64_MAX : TIMEOUT_US;
@@ -385,9 +305,6 @@ static void send_back(struct rw_ingest_write *w)
 void rw_ingest_write_deinit(struct rw_ingest_write *w)
 {
     rw_ingest_deinit(&w->in);
-    rw_masks_release(w->options.masks);
-    rw_free(w->options.refused_pieces);
-    w->options.masks = NULL;
-    w->options.refused_pieces = NULL;
+    rw_ingest_release_targets(w);
     rw_arena_deinit(&w->arena);
 }

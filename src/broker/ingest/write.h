@@ -1,4 +1,4 @@
-/* Writes log entries into the partitions of a topic, as a producer with acks=all would. */
+/* Writes log entries into a topic and those of its routes, as a producer with acks=all would. */
 #pragma once
 
 #include "broker/authorization/quota.h"
@@ -16,8 +16,12 @@ struct rw_ingest_write {
     /* NULL: a topic that validates schemas refuses the lines. Else nobody could be told of that, so
      * they are wrapped; it keeps from write to write whether they were, for one warning. */
     bool *wraps_lines;
-    bool always_creates;    /* the topic, whatever auto.create.topics.enable says */
-    struct rw_principal by; /* whom the audit log names if the topic is created */
+    bool always_creates; /* the topic, whatever auto.create.topics.enable says */
+    struct rw_principal
+        by; /* whose rights routes go by; the audit log names them for a new topic */
+    /* For entries of several senders: on `shard`, once rw_ingest_denied_topics() can be asked.
+     * decode() then sets in.denied for each entry. May be NULL. */
+    void (*judge_senders)(struct rw_ingest_write *w);
     /* On a worker: adds the entries to `in`. */
     void (*decode)(struct rw_ingest_write *w);
     /* On `shard`, never from inside start. in.err has the result: RW_E_AGAIN and RW_E_NOMEM are
@@ -29,8 +33,11 @@ struct rw_ingest_write {
     struct rw_job job;
     struct rw_msg msg;
     struct rw_timer patience;
-    struct rw_uuid topic_id;
-    struct rw_schema_rules passed;
+    /* By the numbers of ingest/router.h. */
+    struct rw_uuid topic_ids[1 + RW_ROUTE_TOPICS_MAX];
+    struct rw_schema_rules passed[1 + RW_ROUTE_TOPICS_MAX];
+    int n_targets;
+    uint16_t denied;
     bool is_hurried;
     struct rw_ingest_part *parts; /* one for each partition that gets something */
     size_t n_parts, n_appending;
@@ -42,6 +49,8 @@ const char *rw_ingest_topic_problem(struct rw_str topic);
  * RW_E_AUTH. */
 RW_MUST int rw_ingest_check_rights(struct rw_shard *s, const struct rw_principal *who,
                                    struct rw_str topic, struct rw_err *ret_err);
+/* The routes' topics that this sender may not write to, as rw_ingest.denied has them. */
+uint16_t rw_ingest_denied_topics(const struct rw_ingest_write *w, const struct rw_principal *who);
 void rw_ingest_write_start(struct rw_ingest_write *w);
 /* The broker stops: it is tried for a few seconds at most. */
 void rw_ingest_write_hurry(struct rw_ingest_write *w);

@@ -3,6 +3,7 @@
  * then compiles them again. */
 #include "broker/route/masks.h"
 
+#include "base/assert.h"
 #include "base/mem.h"
 #include "batch/dead_letter.h"
 #include "broker/metadata/view.h"
@@ -114,23 +115,32 @@ static const struct rw_meta_topic *origin_of_letters(const struct rw_shard *s, c
                : NULL;
 }
 
-int rw_topic_masks(struct rw_shard *s, const struct rw_meta_topic *t, struct rw_masks **ret_masks)
+int rw_routed_masks(struct rw_shard *s, const struct rw_meta_topic *named,
+                    const struct rw_meta_topic *t, struct rw_masks **ret_masks)
 {
-    const struct rw_meta_topic *origin = origin_of_letters(s, t->name);
+    const struct rw_meta_topic *const all[] = {t, origin_of_letters(s, t->name), named,
+                                               named ? origin_of_letters(s, named->name) : NULL};
     struct rw_buf text = {0};
-    if (!rw_topic_has_guard(t, &rw_guards[RW_GUARD_MASKS]) &&
-        !(origin && rw_topic_has_guard(origin, &rw_guards[RW_GUARD_MASKS]))) {
+    bool has_masks = false;
+    for (size_t i = 0; i < RW_COUNT(all); i++)
+        has_masks |= all[i] && rw_topic_has_guard(all[i], &rw_guards[RW_GUARD_MASKS]);
+    if (!has_masks) {
         *ret_masks = NULL;
         return RW_OK;
     }
-    add_setting(&text, t, RW_MASK_FIELDS_KEY, ',');
-    add_setting(&text, origin, RW_MASK_FIELDS_KEY, ',');
+    for (size_t i = 0; i < RW_COUNT(all); i++)
+        add_setting(&text, all[i], RW_MASK_FIELDS_KEY, ',');
     const size_t fields_end = text.n;
     rw_buf_add_u8(&text, 0);
-    add_setting(&text, t, RW_MASK_PATTERNS_KEY, '\n');
-    add_setting(&text, origin, RW_MASK_PATTERNS_KEY, '\n');
+    for (size_t i = 0; i < RW_COUNT(all); i++)
+        add_setting(&text, all[i], RW_MASK_PATTERNS_KEY, '\n');
     const int rc =
         text.failed ? RW_E_NOMEM : find_or_compile(s->routes, t->id, &text, fields_end, ret_masks);
     rw_buf_deinit(&text);
     return rc;
+}
+
+int rw_topic_masks(struct rw_shard *s, const struct rw_meta_topic *t, struct rw_masks **ret_masks)
+{
+    return rw_routed_masks(s, NULL, t, ret_masks);
 }

@@ -11,4 +11,7 @@
  * RW_E_NOMEM; RW_E_INVAL, since Apache Kafka's controller stores any value. */
 RW_MUST int rw_topic_masks(struct rw_shard *s, const struct rw_meta_topic *t,
                            struct rw_masks **ret_masks);
+/* The same for lines that the routes of `named` send to `t`: those of both. `named` may be NULL. */
+RW_MUST int rw_routed_masks(struct rw_shard *s, const struct rw_meta_topic *named,
+                            const struct rw_meta_topic *t, struct rw_masks **ret_masks);
 void rw_masks_metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta);

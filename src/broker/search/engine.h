@@ -9,6 +9,8 @@
 #include "broker/search/memory.h"
 #include "broker/search/search.h"
 #include "search/decoding.h"
+#include "broker/search/routed.h"
+#include "config/log_topics.h"
 #include "search/index/catalog.h"
 #include "search/run/run.h"
 
@@ -16,10 +18,6 @@
 
 enum rw_holds_logs { RW_LOGS_NO, RW_LOGS_UNKNOWN, RW_LOGS_YES };
 
-/* False: its records need not be looked at to tell that. `named`: by the query. */
-bool rw_topic_may_be_searched(const char *topic, const struct rw_topic_config *config, bool named);
-/* By the metadata alone: searches take all of it without being asked to. */
-bool rw_topic_holds_logs(const struct rw_meta_topic *t, const struct rw_topic_config *config);
 /* At least when a query names it. */
 bool rw_partition_is_searchable(const struct rw_partition *p);
 enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p);
@@ -106,10 +104,14 @@ struct rw_reading {
     char *texts;             /* of `who` */
     struct rw_map topics;    /* their names */
     uint64_t checked_at;     /* rw_access_changes() */
+    struct rw_routes_seen routes;
     struct rw_limit time;
     int64_t began_us;
 };
 
+/* Without an entry in the audit log. NULL may read everything. */
+bool rw_search_may_read(const struct rw_shard *s, const struct rw_principal *who,
+                        struct rw_str topic);
 /* RW_E_AUTH, RW_E_NOMEM; there is nothing to free then. */
 RW_MUST int rw_reading_begin(struct rw_reading *r, struct rw_shard *s,
                              const struct rw_principal *who, const struct rw_query *q,

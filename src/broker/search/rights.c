@@ -22,6 +22,13 @@ int rw_search_check_topic(struct rw_shard *s, const struct rw_principal *who, st
                : refuse_topic(who, topic, ret_err);
 }
 
+bool rw_search_may_read(const struct rw_shard *s, const struct rw_principal *who,
+                        struct rw_str topic)
+{
+    return !who || who->is_broker ||
+           rw_may_ask_quietly(s, who, &rw_needs[RW_API_FETCH], RW_ON_TOPIC, topic);
+}
+
 /* To exclude a topic needs no right. */
 static int check_named(struct rw_shard *s, const struct rw_principal *who,
                        const struct rw_filter *f, struct rw_err *err)
@@ -81,7 +88,7 @@ bool rw_search_takes_topic(struct rw_search *search, const struct rw_shard *s, c
     const uint64_t hash = rw_hash_str(rw_str(topic));
     if (r->who.is_broker || rw_map_get(&r->topics, hash, is_named, topic))
         return true;
-    if (!rw_may_ask_quietly(s, &r->who, &rw_needs[RW_API_FETCH], RW_ON_TOPIC, rw_str(topic)))
+    if (!rw_search_may_read(s, &r->who, rw_str(topic)))
         return false;
     char *copy = rw_strdup(topic);
     if (!copy || rw_map_put(&r->topics, hash, copy)) {

@@ -79,7 +79,9 @@ static bool is_due_to_end(struct rw_search *search, struct rw_err *err)
                        ? "logs are still being recovered"
                        : "add a time range (_time:1h), a topic, or a word that every match has");
     else
-        return rw_reading_check(&search->reading, search->shard, err) != RW_OK;
+        return rw_reading_check(&search->reading, search->shard, err) ||
+               rw_routes_seen_check(&search->reading.routes, search->shard, &search->reading.who,
+                                    err);
     return true;
 }
 
@@ -325,6 +327,8 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
                        struct rw_err *ret_err)
 {
     int rc = check_room(s, ret_err);
+    if (!rc && scope != RW_SEARCH_SHARE)
+        rc = rw_search_cover_routes(s, args->who, take_query, ret_err);
     struct rw_search *search = rc ? NULL : rw_alloc(sizeof(*search));
     struct rw_search_spread *spread =
         search && scope == RW_SEARCH_SPREAD ? rw_spread_new(take_query, args) : NULL;
@@ -354,6 +358,8 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
                                  .tick.fire = search_ticked,
                                  .may_gather = true};
     rc = rw_reading_begin(&search->reading, s, args->who, take_query, ret_err);
+    if (args->follow && scope != RW_SEARCH_SHARE)
+        search->reading.routes = rw_routes_seen_now(s, args->who, take_query);
     if (!rc)
         rc = open_account(search, ret_err);
     if (rc)

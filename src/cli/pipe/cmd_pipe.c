@@ -312,7 +312,7 @@ static const struct rw_example examples[] = {
     {"rollway pipe app-logs --to-file /var/log/all/app.log --rotate-size 100MiB --rotate-compress "
      "zstd",
      "write a topic to rotated files"},
-    {"rollway pipe app-logs -w 'level >= warn' --to-topic app-errors --dlq app-logs.dlq",
+    {"rollway pipe app-logs -w 'customer = acme' --to-topic acme-export --dlq app-logs.dlq",
      "copy matching records to another topic"},
     {"rollway pipe - --parse syslog -f json --to-topic logs </var/log/syslog",
      "write a file to a topic as JSON; to follow files, use rollway collect"},

@@ -116,14 +116,46 @@ struct rw_collect_journal {
     struct rw_collect_log log;
 };
 
+/* The lanes of the routes' topics have this number, and that of the named topic has 0. */
+enum { RW_COLLECT_ROUTED_LANE = 1 };
+_Static_assert((int)RW_ROUTE_TOPICS_MAX < (int)RW_LG_LANES, "each topic has a lane");
+
+/* The lines for one topic. */
+struct rw_collect_outlet {
+    struct rw_lg_lane *lane; /* of a route's topic: NULL until a line goes there */
+    struct rw_builder builder;
+};
+
+struct rw_collect_routes {
+    struct rw_buf text;
+    struct rw_collect_rules rules[RW_ROUTE_TOPICS_MAX]; /* of their topics; the others are zero */
+};
+
+static inline void rw_collect_routes_copy(struct rw_collect_routes *to,
+                                          const struct rw_collect_routes *from)
+{
+    rw_buf_clear(&to->text);
+    rw_buf_add(&to->text, rw_ingest_text(&from->text).p, from->text.n);
+    memcpy(to->rules, from->rules, sizeof(to->rules));
+}
+
+struct rw_collect_routing {
+    /* While newer ones cannot be applied yet, nothing is read. */
+    enum { RW_COLLECT_ROUTES_CURRENT, RW_COLLECT_ROUTES_PENDING } state;
+    struct rw_collect_routes routes;
+    struct rw_route_topics topics;
+    struct rw_ingest_options targets[RW_ROUTE_TOPICS_MAX];
+    struct rw_ingest in; /* takes the finished records, with all their labels */
+};
+
 struct rw_collect_store {
     struct rw_file *lock, *positions;
     uint64_t positions_bytes, snapshot_bytes; /* 0: the next commit writes the file anew */
     struct rw_lg_spool *spool;
-    struct rw_lg_lane *lane;
+    struct rw_collect_outlet outlets[1 + RW_ROUTE_TOPICS_MAX]; /* as ingest/router.h numbers them */
+    int64_t spool_start;           /* see positions.h; 0 once the lane has stored it */
     struct rw_lg_shipper *shipper; /* NULL: the topic has not been reached yet */
     struct rw_lg_ship_options ship;
-    struct rw_builder builder;
     struct rw_lg_spooled *staged; /* batches of what is read and not yet in the spool */
     size_t n_staged, staged_cap, staged_bytes;
     struct rw_buf forgotten; /* places of trails that have ended since the last commit */
@@ -133,6 +165,11 @@ struct rw_collect_store {
     bool has_earlier;
     char earlier_topic[RW_LG_TOPIC];
     int64_t earlier_end;
+    struct {
+        char topic[RW_LG_TOPIC];
+        int64_t end;
+    } earlier_lanes[RW_ROUTE_TOPICS_MAX];
+    int n_earlier_lanes;
 };
 
 struct rw_collector {
@@ -154,6 +191,7 @@ struct rw_collector {
     struct rw_map told; /* hashes of what is said only once */
 
     struct rw_collect_rules rules;
+    struct rw_collect_routing routing;
     struct rw_collect_lines lines;
     struct rw_collect_jobs *jobs;
     enum rw_collect_job_source job_source; /* of the log that is being read */
@@ -166,6 +204,11 @@ struct rw_collector {
     bool has_skipped; /* something could not be read */
     bool has_told_untimed;
 };
+
+static inline bool rw_collect_is_paused(const struct rw_collector *c)
+{
+    return c->store.is_full || c->routing.state == RW_COLLECT_ROUTES_PENDING;
+}
 
 static inline int64_t rw_collect_wall_ms(void)
 {
@@ -329,7 +372,8 @@ bool rw_collect_check_journal_folder(struct rw_collector *c, uint64_t *ret_stamp
 /* ---- feed.c ---- */
 
 RW_MUST int rw_collect_feed_open(struct rw_collector *c);
-/* After c->rules have changed. */
+void rw_collect_time_limits(const struct rw_collect_rules *rules, struct rw_ingest_options *o);
+/* After c->rules or the routes have changed. */
 void rw_collect_feed_rules(struct rw_collector *c);
 /* Stages the lines of this log that `text` has, whose labels, context and time are filled in. */
 struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collect_log *log,
@@ -344,7 +388,16 @@ RW_MUST int rw_collect_load_state(struct rw_collector *c);
 /* Cuts the spool back to the last commit. */
 RW_MUST int rw_collect_open_spool(struct rw_collector *c);
 void rw_collect_close_store(struct rw_collector *c);
-void rw_collect_stage(void *collector, const struct rw_record *record);
+/* Once store.spool_start is committed, and before the shipper starts. */
+RW_MUST int rw_collect_skip_routed_lines(struct rw_collector *c);
+/* Creates it if it is missing. */
+RW_MUST int rw_collect_open_lane(struct rw_collector *c, const char *topic, int32_t number,
+                                 struct rw_lg_lane **ret_lane);
+/* For the topic with this number (ingest/router.h). */
+void rw_collect_stage(struct rw_collector *c, int topic, const struct rw_record *record);
+bool rw_collect_has_much_staged(const struct rw_collector *c);
+/* Appends what is staged, without a commit. */
+RW_MUST int rw_collect_write_spool(struct rw_collector *c);
 /* Commits if much is staged. False: nothing more may be read now. */
 bool rw_collect_has_room(struct rw_collector *c);
 /* Sets store.is_full, or c->failure, if it can not. */
@@ -352,12 +405,25 @@ void rw_collect_commit(struct rw_collector *c);
 /* Lines that the broker does not have yet. */
 int64_t rw_collect_waiting_lines(struct rw_collector *c);
 
+/* ---- routes.c ---- */
+
+/* Compiles c->routing.routes. */
+RW_MUST int rw_collect_routes_open(struct rw_collector *c);
+/* What a line is read by before its topic is known: the widest times and the smallest size. */
+struct rw_collect_rules rw_collect_reading_rules(const struct rw_collector *c);
+/* Stages it for its topic. */
+void rw_collect_route(struct rw_collector *c, const struct rw_record *record);
+/* Applies what a broker has told, or sets c->routing.state. RW_E_INVAL: the routes are unusable. */
+RW_MUST int rw_collect_take_rules(struct rw_collector *c, struct rw_collect_rules rules,
+                                  const struct rw_collect_routes *routes);
+
 /* ---- topic.c ---- */
 
 /* Creates the topic and reads its rules, now and every now and then. */
 RW_MUST int rw_collect_topic_open(struct rw_collector *c, struct rw_cluster *cluster);
 /* False: no broker has answered yet. */
-bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules);
+bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules,
+                            struct rw_collect_routes *routes);
 void rw_collect_topic_close(struct rw_collector *c);
 
 /* ---- progress.c ---- */

@@ -26,55 +26,79 @@ enum {
 
 /* ---- staging ---- */
 
-static void end_batch(struct rw_collector *c)
+/* NULL: the collector has failed. */
+static struct rw_lg_lane *lane_of(struct rw_collector *c, int topic)
+{
+    struct rw_collect_outlet *out = &c->store.outlets[topic];
+    char name[RW_LG_TOPIC];
+    if (out->lane || topic == 0)
+        return out->lane;
+    const struct rw_str wanted = c->routing.topics.names[topic - 1];
+    snprintf(name, sizeof(name), "%.*s", wanted.n, wanted.p);
+    rw_collect_fail(c, rw_collect_open_lane(c, name, RW_COLLECT_ROUTED_LANE, &out->lane));
+    return out->lane;
+}
+
+static void end_batch(struct rw_collector *c, int topic)
 {
     struct rw_collect_store *s = &c->store;
-    struct rw_builder *b = &s->builder;
+    struct rw_builder *b = &s->outlets[topic].builder;
     struct rw_slice finished;
     if (b->count == 0)
         return;
     s->staged = rw_array_grow(s->staged, s->n_staged, &s->staged_cap, sizeof(*s->staged));
+    struct rw_lg_lane *lane = lane_of(c, topic);
     const int rc = rw_builder_finish(b, &finished);
     rw_collect_fail(c, rc);
-    if (!rc) {
+    if (!rc && lane) {
         struct rw_lg_spooled *batch = &s->staged[s->n_staged++];
-        *batch = (struct rw_lg_spooled){s->lane, .header = b->header, .count = b->count};
+        *batch = (struct rw_lg_spooled){lane, .header = b->header, .count = b->count};
         rw_buf_add(&batch->bytes, finished.p, finished.n);
         s->staged_bytes += finished.n;
     }
     rw_builder_reset(b, 0);
 }
 
-void rw_collect_stage(void *collector, const struct rw_record *record)
+static void end_batches(struct rw_collector *c)
 {
-    struct rw_collector *c = collector;
-    struct rw_builder *b = &c->store.builder;
+    for (int topic = 0; topic <= c->routing.topics.n; topic++)
+        end_batch(c, topic);
+}
+
+void rw_collect_stage(struct rw_collector *c, int topic, const struct rw_record *record)
+{
+    struct rw_builder *b = &c->store.outlets[topic].builder;
+    const struct rw_collect_rules *rules = topic ? &c->routing.routes.rules[topic - 1] : &c->rules;
     const size_t size = rw_builder_size(b) + record->value.n + record->headers.n + RECORD_OVERHEAD;
-    if (size > BATCH_BYTES || size + size / 64 > (size_t)c->rules.batch_bytes_max)
-        end_batch(c);
+    if (size > BATCH_BYTES || size + size / 64 > (size_t)rules->batch_bytes_max)
+        end_batch(c, topic);
     const int rc = rw_builder_copy(b, record);
     if (rc)
         rw_collect_fail(c, rc);
-    c->lines_read++;
+}
+
+bool rw_collect_has_much_staged(const struct rw_collector *c)
+{
+    return c->store.staged_bytes >= STAGED_BYTES_MAX ||
+           (int64_t)c->store.staged_bytes >= c->o.spool_bytes_max / 8;
 }
 
 bool rw_collect_has_room(struct rw_collector *c)
 {
-    struct rw_collect_store *s = &c->store;
-    if (!s->is_full && (s->staged_bytes >= STAGED_BYTES_MAX ||
-                        (int64_t)s->staged_bytes >= c->o.spool_bytes_max / 8))
+    if (!c->store.is_full && rw_collect_has_much_staged(c))
         rw_collect_commit(c);
-    return !s->is_full && !c->failure;
+    return !rw_collect_is_paused(c) && !c->failure;
 }
 
 /* ---- 1: the spool ---- */
 
-static int write_spool(struct rw_collector *c)
+int rw_collect_write_spool(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
     bool is_dropped;
-    if (s->n_staged == 0)
-        return RW_OK;
+    end_batches(c);
+    if (c->failure || s->n_staged == 0)
+        return c->failure;
     const int rc = rw_lg_spool_write(s->spool, s->staged, s->n_staged, &is_dropped);
     if (rc)
         return rc;
@@ -85,6 +109,17 @@ static int write_spool(struct rw_collector *c)
     return RW_OK;
 }
 
+/* RW_E_IO also for a full disk: a failed sync is never tried again. */
+static int sync_spool(struct rw_lg_spool *spool)
+{
+    for (unsigned i = 0; i < spool->n_lanes; i++) {
+        struct rw_log *log = spool->lanes[i]->log;
+        if (rw_log_durable(log) < rw_log_end(log) && rw_log_flush(log, NULL))
+            return RW_E_IO;
+    }
+    return RW_OK;
+}
+
 /* ---- 2: the positions ---- */
 
 static struct rw_str text_of(const struct rw_buf *b)
@@ -92,14 +127,31 @@ static struct rw_str text_of(const struct rw_buf *b)
     return (struct rw_str){(const char *)b->p, (int32_t)b->n};
 }
 
+static struct rw_collect_head_routing routing_of(const struct rw_collector *c)
+{
+    const struct rw_lg_spool *spool = c->store.spool;
+    struct rw_collect_head_routing r = {text_of(&c->routing.routes.text), c->store.spool_start,
+                                        .n_rules = c->routing.topics.n};
+    memcpy(r.rules, c->routing.routes.rules, sizeof(r.rules));
+    for (unsigned i = 0; i < spool->n_lanes; i++)
+        if (spool->lanes[i]->number == RW_COLLECT_ROUTED_LANE)
+            r.lanes[r.n_lanes++] = (struct rw_collect_lane_end){rw_str(spool->lanes[i]->topic),
+                                                                rw_log_end(spool->lanes[i]->log)};
+    return r;
+}
+
 static void put_commit(struct rw_collector *c, bool is_whole, struct rw_buf *out)
 {
     struct rw_collect_store *s = &c->store;
     struct rw_buf cursor = {0};
     rw_collect_machines_write(&c->journal.machines, &cursor);
-    const struct rw_collect_head head = {rw_log_end(s->lane->log), c->rules,
-                                         rw_str(c->o.topic),       text_of(&cursor),
-                                         text_of(&c->o.patterns),  text_of(&c->lines.parts.cuts)};
+    const struct rw_collect_head head = {rw_log_end(s->outlets[0].lane->log),
+                                         c->rules,
+                                         rw_str(c->o.topic),
+                                         text_of(&cursor),
+                                         text_of(&c->o.patterns),
+                                         text_of(&c->lines.parts.cuts),
+                                         routing_of(c)};
     const size_t begin = rw_collect_begin_commit(out, &head);
     rw_buf_deinit(&cursor);
     if (!is_whole && s->forgotten.n > 0)
@@ -185,14 +237,13 @@ static void tell_fullness(struct rw_collector *c, bool is_full)
 void rw_collect_commit(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
-    end_batch(c);
+    end_batches(c);
     s->committed_ms = c->now_ms;
     if (c->failure || (!s->is_dirty && s->n_staged == 0))
         return;
-    int rc = write_spool(c);
-    if (!rc && rw_log_durable(s->lane->log) < rw_log_end(s->lane->log) &&
-        rw_log_flush(s->lane->log, NULL))
-        rc = RW_E_IO; /* also for a full disk: a failed sync is never tried again */
+    int rc = rw_collect_write_spool(c);
+    if (!rc)
+        rc = sync_spool(s->spool);
     if (!rc)
         rc = write_positions(c);
     tell_fullness(c, rc == RW_E_FULL);
@@ -201,7 +252,9 @@ void rw_collect_commit(struct rw_collector *c)
         return;
     }
     s->is_dirty = false;
-    rw_lg_lane_release(s->lane);
+    rw_collect_fail(c, rw_collect_skip_routed_lines(c));
+    for (unsigned i = 0; !c->failure && i < s->spool->n_lanes; i++)
+        rw_lg_lane_release(s->spool->lanes[i]);
     if (s->shipper)
         rw_lg_shipper_wake(s->shipper);
 }

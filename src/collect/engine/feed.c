@@ -1,5 +1,6 @@
 /* The reader of lines with the command's options, and the labels of each log. */
 #include <stdlib.h>
+#include "base/order.h"
 #include "collect/engine/collect.h"
 #include "collect/labels.h"
 #include "line/time.h"
@@ -59,7 +60,8 @@ static void label_and_stage(void *collector, const struct rw_record *record)
     struct rw_collector *c = collector;
     struct rw_record labeled = *record;
     rw_collect_fail(c, rw_collect_jobs_label(c->jobs, c->job_source, &labeled));
-    rw_collect_stage(c, &labeled);
+    rw_collect_route(c, &labeled);
+    c->lines_read++;
 }
 
 /* ---- the reader ---- */
@@ -90,15 +92,22 @@ static int64_t with_margin(int64_t limit_ms)
     return limit_ms - (limit_ms / 4 < WAY_MAX_MS ? limit_ms / 4 : WAY_MAX_MS);
 }
 
+void rw_collect_time_limits(const struct rw_collect_rules *rules, struct rw_ingest_options *o)
+{
+    o->retention_ms = rules->retention_ms;
+    o->rules.timestamp_before_max_ms = with_margin(rules->before_max_ms);
+    o->rules.timestamp_after_max_ms = with_margin(rules->after_max_ms);
+}
+
 void rw_collect_feed_rules(struct rw_collector *c)
 {
     struct rw_ingest_options *o = &c->lines.reader.in.options;
-    int64_t bytes = c->o.spool_bytes_max / 8;
-    bytes = bytes < LINE_BYTES_MAX ? bytes : LINE_BYTES_MAX;
-    bytes = bytes < c->rules.batch_bytes_max ? bytes : c->rules.batch_bytes_max;
-    o->retention_ms = c->rules.retention_ms;
-    o->rules.timestamp_before_max_ms = with_margin(c->rules.before_max_ms);
-    o->rules.timestamp_after_max_ms = with_margin(c->rules.after_max_ms);
+    const struct rw_collect_rules rules = rw_collect_reading_rules(c);
+    /* A route adds a label. */
+    const int64_t added = c->routing.topics.n > 0 ? (int64_t)strlen(c->o.topic) + 32 : 0;
+    const int64_t bytes = rw_min(rw_min(c->o.spool_bytes_max / 8, LINE_BYTES_MAX),
+                                 rw_max(rules.batch_bytes_max - added, 1));
+    rw_collect_time_limits(&rules, o);
     o->rules.batch_bytes_max = (size_t)bytes;
 }
 

@@ -23,17 +23,31 @@ bool rw_collector_next_lag(const struct rw_collector *c, size_t *at, struct rw_c
     return row.label != NULL;
 }
 
-/* The running collector has the spool's lock, so this looks at its file `shipped`. */
-int64_t rw_collector_spooled_lines(const struct rw_collector *c, const char **ret_topic)
+/* The running collector has the spool's lock, so this looks at the file `shipped`. -1: not known.
+ */
+static int64_t lines_in_lane(const struct rw_collector *c, const char *topic, int number,
+                             int64_t end)
 {
     struct rw_path path;
     struct rw_lg_shipped shipped = {0};
-    *ret_topic = c->store.earlier_topic;
-    snprintf(path.s, sizeof(path.s), "%s/spool/%s-0/shipped", c->o.state, c->store.earlier_topic);
+    snprintf(path.s, sizeof(path.s), "%s/spool/%s-%d/shipped", c->o.state, topic, number);
     const int rc = rw_lg_slot_read(rw_os_env(), path.s, &shipped, sizeof(shipped));
     if (rc && rc != RW_E_NOT_FOUND)
         return -1;
-    return shipped.acked < c->store.earlier_end ? c->store.earlier_end - shipped.acked : 0;
+    return shipped.acked < end ? end - shipped.acked : 0;
+}
+
+int64_t rw_collector_spooled_lines(const struct rw_collector *c, const char **ret_topic)
+{
+    const struct rw_collect_store *s = &c->store;
+    int64_t all = lines_in_lane(c, s->earlier_topic, 0, s->earlier_end);
+    for (int i = 0; all >= 0 && i < s->n_earlier_lanes; i++) {
+        const int64_t n = lines_in_lane(c, s->earlier_lanes[i].topic, RW_COLLECT_ROUTED_LANE,
+                                        s->earlier_lanes[i].end);
+        all = n < 0 ? n : all + n;
+    }
+    *ret_topic = s->earlier_topic;
+    return all;
 }
 
 /* ---- metrics ---- */

@@ -44,9 +44,12 @@ static bool should_stop(const struct rw_collector *c)
 static int prepare_output(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
-    s->builder.codec = c->o.codec;
-    s->builder.level = c->o.codec == RW_CODEC_ZSTD ? 1 : RW_LEVEL_DEFAULT;
-    rw_builder_reset(&s->builder, 0);
+    for (int i = 0; i <= RW_ROUTE_TOPICS_MAX; i++) {
+        struct rw_builder *b = &s->outlets[i].builder;
+        b->codec = c->o.codec;
+        b->level = c->o.codec == RW_CODEC_ZSTD ? 1 : RW_LEVEL_DEFAULT;
+        rw_builder_reset(b, 0);
+    }
     s->ship = (struct rw_lg_ship_options){.client_id = "rollway-collect",
                                           .security = c->o.security,
                                           .target = RW_LG_BY_THREAD,
@@ -57,7 +60,8 @@ static int prepare_output(struct rw_collector *c)
                                           .keeps_dead_letters = true,
                                           .creates_no_topic = true,
                                           .report = c->o.note,
-                                          .report_arg = c->o.arg};
+                                          .report_arg = c->o.arg,
+                                          .routed_from = c->o.topic};
     snprintf(s->ship.service, sizeof(s->ship.service), "%.63s", c->host);
     if ((size_t)snprintf(s->ship.brokers, sizeof(s->ship.brokers), "%s", c->o.brokers) >=
         sizeof(s->ship.brokers))
@@ -90,7 +94,8 @@ int rw_collector_open(const struct rw_collect_options *o, struct rw_collector **
     c->o = *o;
     c->rules = usual_rules;
     c->watch.fd = -1;
-    rw_builder_init(&c->store.builder);
+    for (int i = 0; i <= RW_ROUTE_TOPICS_MAX; i++)
+        rw_builder_init(&c->store.outlets[i].builder);
     read_clock(c);
     const int rc = o->only_looks ? open_to_look(c) : open_to_collect(c);
     if (rc)
@@ -115,18 +120,19 @@ static void scan_if_due(struct rw_collector *c, struct loop *l)
     l->event_scan_ms = c->now_ms + cost_us * EVENT_SCAN_SHARE / 1000;
 }
 
-/* The shipper starts once the topic exists: it would have it made without a search index. */
-static void follow_topic(struct rw_collector *c)
+/* The shipper starts once the topic exists: it would have it made without a search index. And lines
+ * that were read without knowing the routes have to be committed to their topics first. */
+static int follow_topic(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
     struct rw_collect_rules rules;
-    if (!rw_collect_topic_rules(c, &rules))
-        return;
-    s->is_dirty |= memcmp(&rules, &c->rules, sizeof(rules)) != 0;
-    c->rules = rules;
-    rw_collect_feed_rules(c);
-    if (!s->shipper)
+    struct rw_collect_routes routes = {0};
+    const bool is_reached = rw_collect_topic_rules(c, &rules, &routes);
+    const int rc = is_reached ? rw_collect_take_rules(c, rules, &routes) : RW_OK;
+    rw_buf_deinit(&routes.text);
+    if (is_reached && !rc && !c->failure && !s->shipper && !s->spool_start)
         rw_collect_fail(c, rw_lg_shipper_start(s->spool, &s->ship, &s->shipper));
+    return rc;
 }
 
 /* A signal ends it early. */
@@ -135,7 +141,7 @@ static void wait_for_work(struct rw_collector *c, int64_t round_end_ms, int64_t 
     const struct rw_collect_child *journal = &c->journal.child;
     struct pollfd sources[] = {
         {c->watch.fd, POLLIN, 0},
-        {journal->pid && !c->store.is_full ? journal->output : -1, POLLIN, 0}};
+        {journal->pid && !rw_collect_is_paused(c) ? journal->output : -1, POLLIN, 0}};
     read_clock(c);
     if (c->now_ms < round_end_ms && !should_stop(c))
         (void)poll(NULL, 0, (int)(round_end_ms - c->now_ms));
@@ -149,12 +155,11 @@ static bool go_round(struct rw_collector *c, struct loop *l)
 {
     read_clock(c);
     const int64_t began_ms = c->now_ms;
-    follow_topic(c);
     rw_collect_take_events(c);
     scan_if_due(c, l);
     int64_t next_ms = rw_collect_read_journal(c);
     next_ms = rw_min(next_ms, rw_collect_read_files(c));
-    const bool has_more = next_ms <= c->now_ms && !c->store.is_full;
+    const bool has_more = next_ms <= c->now_ms && !rw_collect_is_paused(c);
     if (!has_more || c->now_ms - c->store.committed_ms >= COMMIT_MS)
         rw_collect_commit(c);
     if (c->o.metrics && c->now_ms >= l->metrics_ms) {
@@ -165,7 +170,7 @@ static bool go_round(struct rw_collector *c, struct loop *l)
     }
     if (c->wants_scan)
         next_ms = rw_min(next_ms, l->event_scan_ms);
-    if (c->store.is_full)
+    if (rw_collect_is_paused(c))
         next_ms = c->now_ms;
     if (c->o.exits && next_ms == INT64_MAX)
         return false;
@@ -210,7 +215,7 @@ int rw_collector_run(struct rw_collector *c, struct rw_cluster *cluster, bool *r
     struct loop l = {0};
     struct delivery d = {.waiting = -1};
     int rc = rw_collect_load_state(c);
-    if (rc || (rc = rw_collect_open_spool(c)))
+    if (rc || (rc = rw_collect_open_spool(c)) || (rc = rw_collect_routes_open(c)))
         return rc;
     if (!c->o.exits)
         rw_collect_watch_open(c);
@@ -222,10 +227,12 @@ int rw_collector_run(struct rw_collector *c, struct rw_cluster *cluster, bool *r
     rw_collect_commit(c);
     if (!c->failure && (rc = rw_collect_topic_open(c, cluster)))
         return rc;
-    rw_collect_feed_rules(c);
     rw_os_notify("READY=1");
-    while (!c->failure && !should_stop(c) && !(c->o.exits && is_stalled(c, &d)) && go_round(c, &l))
+    while (!c->failure && !should_stop(c) && !(c->o.exits && is_stalled(c, &d)) &&
+           !(rc = follow_topic(c)) && go_round(c, &l))
         ;
+    if (rc)
+        return rc;
     rw_collect_commit(c);
     if (c->failure == RW_E_NOMEM)
         return RW_E_NOMEM;
@@ -246,6 +253,8 @@ void rw_collector_close(struct rw_collector *c)
     rw_collect_close_store(c);
     rw_collect_lines_deinit(&c->lines);
     rw_collect_jobs_free(c->jobs);
+    rw_ingest_deinit(&c->routing.in);
+    rw_buf_deinit(&c->routing.routes.text);
     rw_map_deinit(&c->told);
     rw_buf_deinit(&c->earlier_patterns);
     rw_buf_deinit(&c->bytes);

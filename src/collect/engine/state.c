@@ -3,10 +3,11 @@
  *
  *   STATE/.lock
  *   STATE/positions   collect/positions.h
- *   STATE/spool/      logger/spool/spool.h, with one lane for each topic
+ *   STATE/spool/      logger/spool/spool.h, with one lane for each topic, and for each route's
  */
 #include <errno.h>
 #include <sys/stat.h>
+#include "base/assert.h"
 #include "base/mem.h"
 #include "collect/engine/collect.h"
 #include "log/format/checkpoint.h"
@@ -120,6 +121,22 @@ static void sort_out_logs(struct rw_collector *c)
     rw_collect_drop_empty_logs(c);
 }
 
+static void take_routing(struct rw_collector *c, const struct rw_collect_head *head)
+{
+    const struct rw_collect_head_routing *r = &head->routing;
+    struct rw_collect_store *s = &c->store;
+    s->spool_start = r->spool_start;
+    s->n_earlier_lanes = r->n_lanes;
+    for (int i = 0; i < r->n_lanes; i++) {
+        snprintf(s->earlier_lanes[i].topic, RW_LG_TOPIC, "%s", r->lanes[i].topic.p);
+        s->earlier_lanes[i].end = r->lanes[i].end;
+    }
+    if (!rw_str_is(head->topic, c->o.topic) || r->routes.n <= 0)
+        return;
+    rw_buf_add(&c->routing.routes.text, r->routes.p, (size_t)r->routes.n);
+    memcpy(c->routing.routes.rules, r->rules, sizeof(r->rules));
+}
+
 static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
 {
     struct rw_collect_store *s = &c->store;
@@ -128,6 +145,7 @@ static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
     snprintf(s->earlier_topic, sizeof(s->earlier_topic), "%s", head->topic.p);
     if (rw_str_is(head->topic, c->o.topic))
         c->rules = head->rules;
+    take_routing(c, head);
     const int rc = rw_collect_machines_read(&c->journal.machines, head->cursor);
     if (rc)
         return rc;
@@ -170,26 +188,77 @@ int rw_collect_load_state(struct rw_collector *c)
 
 /* ---- the spool ---- */
 
-/* What lies behind the commit was never sent, and is read again. */
-static int cut_back(struct rw_collector *c)
+int rw_collect_open_lane(struct rw_collector *c, const char *topic, int32_t number,
+                         struct rw_lg_lane **ret_lane)
+{
+    struct rw_vfs *vfs = rw_os_env()->vfs;
+    int rc = rw_lg_spool_lane(c->store.spool, topic, number, ret_lane);
+    if (!rc) /* the names of the lane and of its file `shipped` have to last */
+        rc = vfs->ops->sync_dir(vfs, rw_log_dir((*ret_lane)->log));
+    return rc ? rc : vfs->ops->sync_dir(vfs, c->store.spool->path);
+}
+
+int rw_collect_skip_routed_lines(struct rw_collector *c)
 {
     struct rw_collect_store *s = &c->store;
-    struct rw_lg_lane *lane;
+    struct rw_lg_lane *lane = s->outlets[0].lane;
+    const int64_t start = s->spool_start;
+    s->spool_start = 0;
+    if (start == 0 || lane->at.acked >= start || rw_log_end(lane->log) < start)
+        return RW_OK;
+    RW_ASSERT(!s->shipper);
+    lane->at.acked = start;
+    return rw_lg_lane_save(lane, true);
+}
+
+/* What lies behind the commit was never sent, and is read again. */
+static int cut_back(struct rw_collector *c, struct rw_lg_lane *lane, int64_t end)
+{
     char hint[700];
-    int rc = rw_lg_spool_lane(s->spool, s->earlier_topic, 0, &lane);
     snprintf(hint, sizeof(hint), ANEW_HINT, c->o.state);
-    if (!rc && lane->at.acked > s->earlier_end)
+    if (lane->at.acked > end)
         return rw_collect_give_up(c, RW_E_IO, hint,
                                   "%s/positions is older than the spool beside it", c->o.state);
-    if (!rc && rw_log_end(lane->log) < s->earlier_end) {
+    if (rw_log_end(lane->log) < end) {
         lane->at.producer_id = RW_NO_PRODUCER_ID; /* new lines must not pass for those */
         rw_collect_note(c, "the spool in %s was corrupted or removed: its unsent lines are lost",
                         c->o.state);
     }
+    const int rc = rw_lg_lane_truncate(lane, end);
+    /* Before lines are added that a clone does not have. */
+    return !rc && lane->at.inherited_end ? rw_lg_lane_save(lane, true) : rc;
+}
+
+/* A lane that the commit does not name was created after it. */
+static int cut_back_routed(struct rw_collector *c, struct rw_lg_lane *lane)
+{
+    const struct rw_collect_store *s = &c->store;
+    int64_t end = 0;
+    for (int i = 0; i < s->n_earlier_lanes; i++)
+        if (strcmp(s->earlier_lanes[i].topic, lane->topic) == 0)
+            end = s->earlier_lanes[i].end;
+    const int rc = cut_back(c, lane, end);
+    /* They would be sent without the masks of the topic that they were routed from. */
+    if (!rc && lane->at.acked < end && strcmp(s->earlier_topic, c->o.topic) != 0)
+        return rw_collect_give_up(c, RW_E_INVAL, "send them first, with that --topic and --exit",
+                                  "lines that were routed from topic %s wait in the spool",
+                                  s->earlier_topic);
+    return rc;
+}
+
+static int resume_spool(struct rw_collector *c)
+{
+    struct rw_collect_store *s = &c->store;
+    int rc = rw_lg_spool_lane(s->spool, s->earlier_topic, 0, &s->outlets[0].lane);
     if (!rc)
-        rc = rw_lg_lane_truncate(lane, s->earlier_end);
-    if (!rc && lane->at.inherited_end) /* before lines are added that a clone does not have */
-        rc = rw_lg_lane_save(lane, true);
+        rc = cut_back(c, s->outlets[0].lane, s->earlier_end);
+    if (!rc)
+        rc = rw_collect_skip_routed_lines(c);
+    for (unsigned i = 0; !rc && i < s->spool->n_lanes; i++)
+        if (s->spool->lanes[i]->number == RW_COLLECT_ROUTED_LANE)
+            rc = cut_back_routed(c, s->spool->lanes[i]);
+    if (!rc && strcmp(s->earlier_topic, c->o.topic) != 0 && s->spool->n_lanes == RW_LG_LANES)
+        rc = rw_lg_spool_remove_former(s->spool, s->earlier_topic, 0, 0);
     return rc;
 }
 
@@ -200,17 +269,12 @@ int rw_collect_open_spool(struct rw_collector *c)
                                     .bytes = c->o.spool_bytes_max,
                                     .overflow = RW_LG_SPOOL_BLOCK,
                                     .is_committed_by_owner = true};
-    struct rw_vfs *vfs = rw_os_env()->vfs;
     snprintf(o.dir, sizeof(o.dir), "%s", c->o.state);
     int rc = rw_lg_spool_open(rw_os_env(), &o, &s->spool, NULL);
     if (!rc && s->has_earlier)
-        rc = cut_back(c);
+        rc = resume_spool(c);
     if (!rc)
-        rc = rw_lg_spool_lane(s->spool, c->o.topic, 0, &s->lane);
-    if (!rc) /* the names of the lane and of its file `shipped` have to last */
-        rc = vfs->ops->sync_dir(vfs, rw_log_dir(s->lane->log));
-    if (!rc)
-        rc = vfs->ops->sync_dir(vfs, s->spool->path);
+        rc = rw_collect_open_lane(c, c->o.topic, 0, &s->outlets[0].lane);
     if (!rc)
         c->o.spool_bytes_max = s->spool->o.bytes;
     else if (!c->o.err->text[0])
@@ -231,7 +295,8 @@ void rw_collect_close_store(struct rw_collector *c)
     while (s->n_staged > 0)
         rw_buf_deinit(&s->staged[--s->n_staged].bytes);
     rw_free(s->staged);
-    rw_builder_deinit(&s->builder);
+    for (int i = 0; i <= RW_ROUTE_TOPICS_MAX; i++)
+        rw_builder_deinit(&s->outlets[i].builder);
     rw_buf_deinit(&s->forgotten);
     rw_file_close(s->positions);
     rw_file_close(s->lock);

@@ -1,6 +1,7 @@
 /*
- * Creates the topic as ingestion does, so that it is searched, and reads the settings that decide
- * which time a line may keep. A thread asks again, because reading must not wait for a broker.
+ * Creates the topic as ingestion does, so that it is searched, and reads its routes and the
+ * settings that decide which time a line may keep. A thread asks again, because reading must not
+ * wait for a broker.
  */
 #include <stdatomic.h>
 #include "admin/topics.h"
@@ -9,9 +10,10 @@
 #include "collect/engine/collect.h"
 #include "client/admin/configure.h"
 #include "logger/process.h"
+#include "meta/routing.h"
 #include "wire/error.h"
 
-enum { FIRST_AGAIN_S = 1, AGAIN_S = 60, BATCH_BYTES_DEFAULT = 1000000 };
+enum { FIRST_AGAIN_S = 1, AGAIN_S = 10, BATCH_BYTES_DEFAULT = 1000000 };
 
 struct rw_collect_topic {
     const struct rw_collector *c; /* only its options, which the thread may read */
@@ -23,8 +25,9 @@ struct rw_collect_topic {
     _Atomic bool stops;
     pthread_mutex_t lock;
     pthread_cond_t stopping;
-    bool is_reached; /* this and the rules: under `lock` */
+    bool is_reached; /* this and what follows: under `lock` */
     struct rw_collect_rules rules;
+    struct rw_collect_routes routes;
 };
 
 /* Without the right to create, the broker may still do so by itself. */
@@ -56,16 +59,11 @@ static int miss(struct rw_collect_topic *t)
         "topic %s no longer exists: restore it, or recreate it with its masking rules", t->name);
 }
 
-static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct rw_str text,
-                        struct rw_collect_rules *rules)
+static void take_setting(struct rw_str name, struct rw_str text, struct rw_collect_rules *rules)
 {
     int64_t value;
-    if (rw_str_is(name, "cleanup.policy") && text.n > 0 &&
-        memmem(text.p, (size_t)text.n, "compact", strlen("compact")))
-        return rw_client_fail(&t->err, RW_E_INVAL, "topic %s is compacted, and lines have no key",
-                              t->name);
     if (text.n <= 0 || !rw_units_parse_int(text, &value))
-        return RW_OK;
+        return;
     value = value < 0 ? -1 : value;
     if (rw_str_is(name, "retention.ms"))
         rules->retention_ms = value;
@@ -75,32 +73,66 @@ static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct r
         rules->after_max_ms = value;
     else if (rw_str_is(name, "max.message.bytes") && value > 0) /* a restore sets 0 */
         rules->batch_bytes_max = value;
-    return RW_OK;
 }
 
-static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
-                    struct rw_collect_rules *rules)
+/* If the broker refuses for good, *ret_all has no settings. */
+static int ask_settings(struct rw_collect_topic *t, struct rw_settings_query query,
+                        struct rw_arena *arena,
+                        const struct rw_describe_configs_response_resource **ret_all)
+{
+    const int rc = rw_admin_ask_settings(&t->admin, RW_ANY_NODE, query, arena, ret_all);
+    if (!rc && (*ret_all)->error_code && rw_kerr_retriable((*ret_all)->error_code))
+        return rw_client_fail(&t->err, RW_E_TIMEOUT, "topic %s is not known yet", t->name);
+    return rc;
+}
+
+static int describe(struct rw_collect_topic *t, const char *topic, struct rw_arena *arena,
+                    struct rw_collect_rules *ret_rules)
 {
     struct rw_str keys[] = {RW_STR_LIT("cleanup.policy"), RW_STR_LIT("retention.ms"),
                             RW_STR_LIT("message.timestamp.before.max.ms"),
                             RW_STR_LIT("message.timestamp.after.max.ms"),
                             RW_STR_LIT("max.message.bytes")};
-    const struct rw_settings_query query = {RW_OF_TOPIC(t->name), keys,
-                                            sizeof(keys) / sizeof(*keys)};
+    const struct rw_settings_query query = {RW_OF_TOPIC(topic), keys, sizeof(keys) / sizeof(*keys)};
     const struct rw_describe_configs_response_resource *all = NULL;
-    int rc = rw_admin_ask_settings(&t->admin, RW_ANY_NODE, query, arena, &all);
+    /* A route's topic may be missing: its lines then wait in the spool. */
+    const int rc = topic == t->name
+                       ? ask_settings(t, query, arena, &all)
+                       : rw_admin_ask_settings(&t->admin, RW_ANY_NODE, query, arena, &all);
     if (rc)
         return rc;
-    if (all->error_code && rw_kerr_retriable(all->error_code))
-        return rw_client_fail(&t->err, RW_E_TIMEOUT, "topic %s is not known yet", t->name);
-    for (int32_t i = 0; i < all->n_configs && !rc; i++)
-        rc = take_setting(t, all->configs[i].name, all->configs[i].value, rules);
+    const struct rw_str policy = rw_settings_value(all, "cleanup.policy");
+    if (policy.n > 0 && memmem(policy.p, (size_t)policy.n, "compact", strlen("compact")))
+        return rw_client_fail(&t->err, RW_E_INVAL, "topic %s is compacted, and lines have no key",
+                              topic);
+    *ret_rules =
+        (struct rw_collect_rules){.batch_bytes_max = BATCH_BYTES_DEFAULT, .has_existed = 1};
+    for (int32_t i = 0; i < all->n_configs; i++)
+        take_setting(all->configs[i].name, all->configs[i].value, ret_rules);
+    return RW_OK;
+}
+
+/* In a request of its own, which the right to write is enough for. */
+static int describe_routes(struct rw_collect_topic *t, struct rw_arena *arena,
+                           struct rw_collect_routes *routes)
+{
+    struct rw_str key = RW_STR_LIT(RW_ROUTES_KEY);
+    const struct rw_describe_configs_response_resource *all = NULL;
+    int rc =
+        ask_settings(t, (struct rw_settings_query){RW_OF_TOPIC(t->name), &key, 1}, arena, &all);
+    const struct rw_str text = rc ? RW_STR_NULL : rw_settings_value(all, RW_ROUTES_KEY);
+    const struct rw_route_topics topics = rw_route_topics_of(text, rw_str(t->name));
+    if (text.n > 0)
+        rw_buf_add(&routes->text, text.p, (size_t)text.n);
+    for (int i = 0; !rc && i < topics.n; i++)
+        rc = describe(t, rw_arena_cstr(arena, topics.names[i]), arena, &routes->rules[i]);
     return rc;
 }
 
 static int ask_broker(struct rw_collect_topic *t)
 {
-    struct rw_collect_rules rules = {.batch_bytes_max = BATCH_BYTES_DEFAULT, .has_existed = 1};
+    struct rw_collect_rules rules = {0};
+    struct rw_collect_routes routes = {0};
     struct rw_cluster *cluster = t->admin.cluster;
     struct rw_topic *topic;
     struct rw_arena arena;
@@ -113,12 +145,18 @@ static int ask_broker(struct rw_collect_topic *t)
         rc = t->has_existed ? miss(t) : create(t, &arena);
     t->has_existed |= !rc;
     if (!rc)
-        rc = describe(t, &arena, &rules);
+        rc = describe(t, t->name, &arena, &rules);
+    if (!rc)
+        rc = describe_routes(t, &arena, &routes);
     rw_arena_deinit(&arena);
     pthread_mutex_lock(&t->lock);
-    t->is_reached |= !rc;
-    t->rules = rc ? t->rules : rules;
+    if (!rc) {
+        t->is_reached = true;
+        t->rules = rules;
+        rw_collect_routes_copy(&t->routes, &routes);
+    }
     pthread_mutex_unlock(&t->lock);
+    rw_buf_deinit(&routes.text);
     return rc;
 }
 
@@ -183,13 +221,14 @@ int rw_collect_topic_open(struct rw_collector *c, struct rw_cluster *cluster)
     return t->has_thread ? RW_OK : rw_collect_give_up(c, RW_E_LIMIT, NULL, "cannot start a thread");
 }
 
-bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules)
+bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules,
+                            struct rw_collect_routes *routes)
 {
     struct rw_collect_topic *t = c->asker;
     pthread_mutex_lock(&t->lock);
     const bool is_reached = t->is_reached;
-    if (is_reached)
-        *ret_rules = t->rules;
+    *ret_rules = t->rules;
+    rw_collect_routes_copy(routes, &t->routes);
     pthread_mutex_unlock(&t->lock);
     return is_reached;
 }
@@ -209,5 +248,6 @@ void rw_collect_topic_close(struct rw_collector *c)
     t->admin.cluster->dialer->canceled_arg = c->o.arg;
     pthread_cond_destroy(&t->stopping);
     pthread_mutex_destroy(&t->lock);
+    rw_buf_deinit(&t->routes.text);
     rw_free(t);
 }

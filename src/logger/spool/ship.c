@@ -278,6 +278,7 @@ static int send(struct rw_lg_ship *s, struct rw_lg_lane *l, int64_t first, int64
     request.timeout_ms = (int32_t)(s->o.request_timeout_us / 1000);
     request.n_topic_data = 1;
     request.topic_data = &topic;
+    request.routed_from = rw_str(l->number > 0 ? s->o.routed_from : NULL);
     f->sent[f->n].first = first;
     f->sent[f->n].end = end;
     f->n++;

@@ -62,6 +62,8 @@ struct rw_lg_ship_options {
     bool creates_no_topic;                        /* lines wait until a missing one is back */
     void (*report)(void *arg, const char *words); /* NULL: to standard error, as the logger's */
     void *report_arg;
+    /* The topic whose routes have filled the lanes with a number above 0. NULL: there is none. */
+    const char *routed_from;
     struct rw_cluster *cluster; /* NULL: the shipper makes its own from the options above */
     /* For lent lanes. After any failure, it has to succeed before a batch is sent again. */
     int (*prepare)(void *arg, struct rw_client_err *err);

@@ -10,7 +10,7 @@ static void put_commit(struct rw_buf *out, int64_t end)
                                          RW_STR_LIT("logs"),
                                          RW_STR_LIT("s=1"),
                                          RW_STR_LIT("/*.log\0"),
-                                         RW_STR_LIT("")};
+                                         .cuts = RW_STR_LIT("")};
     const struct rw_collect_place place = {.serial = 5,
                                            .file = {6, 7, 8, 9, 0},
                                            .mark = {(uint64_t)end * 10, 11, 12, 13},

@@ -1,0 +1,13 @@
+/* The setting that routes a topic's log lines (ingest/router.h). See also guards.h. */
+#pragma once
+
+#include "meta/restoring.h"
+
+#define RW_ROUTES_KEY     "rollway.routes"
+#define RW_ROUTES_FEATURE "rollway.routes"
+
+/* Null or empty: it has none. */
+static inline struct rw_str rw_topic_routes(const struct rw_meta_topic *t)
+{
+    return rw_topic_own_value(t, RW_STR_LIT(RW_ROUTES_KEY));
+}
