@@ -408,9 +408,10 @@ bool rw_ingest_masks_column(struct rw_ingest *in, struct rw_str name)
 static bool has_missed_masks(struct rw_ingest *in)
 {
     struct rw_masker *masker = in->reading == RW_INGEST_WHOLE ? NULL : masker_of(in);
+    if (!masker || in->reading == RW_INGEST_IN_COLUMNS)
+        return masker != NULL;
     struct rw_buf masked = {0};
-    const bool has = masker && (in->reading == RW_INGEST_IN_COLUMNS ||
-                                rw_mask_text(masker, &in->unmasked, &masked) != 0);
+    const bool has = rw_mask_text(masker, &in->unmasked, &masked) != 0;
     rw_buf_deinit(&masked);
     return has;
 }
@@ -469,7 +470,8 @@ static bool choose_topic(struct rw_ingest *in, struct rw_str line)
 {
     struct rw_route_choice choice;
     const struct rw_record record = record_of(in, line);
-    if (in->headers.failed || rw_router_choose(in->router, &record, &choice)) {
+    const struct rw_route_hints hints = {in->body, in->text_level};
+    if (in->headers.failed || rw_router_choose(in->router, &record, hints, &choice)) {
         in->batches.failed = true;
         return false;
     }
@@ -562,6 +564,7 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
             add_record(in, push_time(in, time_ns), line, &wrapped);
     if (in->reading != RW_INGEST_TO_REPEAT)
         in->is_piece = false;
+    in->text_level = RW_STR_NULL;
     if (in->masker)
         in->masker->are_marks_read = false;
     in->untimed = added ? in->untimed : untimed;

@@ -104,6 +104,7 @@ struct rw_ingest {
     bool rejects_denied; /* the sender cannot repeat a request, so only that entry fails */
     enum rw_ingest_reading reading;
     struct rw_str unmasked;
+    struct rw_str text_level; /* of the next line that is added, if it is plain text and was seen */
     struct rw_buf routed_headers;
     struct rw_codecs *codecs; /* lent to the builder that finishes */
     struct rw_buf headers, copies;

@@ -84,6 +84,9 @@ static int64_t follow_entry(struct rw_ingest *in, struct rw_str line,
     const enum rw_line_place place = rw_line_entry_next(e, &in->fields, w, has_time);
     if (in->options.label_fields.n > 0 && (place != RW_LINE_GOES_ON || !stream))
         share_labels(in, mark, place != RW_LINE_GOES_ON);
+    if (place == RW_LINE_BEGINS && in->fields.text && !w->text.p &&
+        in->options.ignored_fields.n <= 0)
+        in->text_level = e->level;
     if (place != RW_LINE_BEGINS && e->level.p)
         rw_ingest_push_level(in, e->level);
     if (place == RW_LINE_BEGINS ? has_time || !in->fields.text : has_time && w->text.p)

@@ -39,6 +39,13 @@ struct rw_route_choice {
 RW_MUST int rw_router_new(struct rw_str routes, struct rw_str named, struct rw_router **ret_router,
                           struct rw_err *ret_err);
 void rw_router_free(struct rw_router *r); /* NULL is fine */
+
+/* What the caller knows of a line, which only saves time. All zero: nothing. */
+struct rw_route_hints {
+    struct rw_str body;  /* that it may be a view of; the same for all lines */
+    struct rw_str level; /* that a search would find in it */
+};
+
 /* RW_E_NOMEM. */
 RW_MUST int rw_router_choose(struct rw_router *r, const struct rw_record *record,
-                             struct rw_route_choice *ret_choice);
+                             struct rw_route_hints hints, struct rw_route_choice *ret_choice);

@@ -2,6 +2,7 @@
 """Routes for HTTP, OTLP and syslog, searches that cover them, and the age of segments."""
 
 import json
+import random
 import socket
 import time
 
@@ -45,6 +46,29 @@ def _():
     same(["level=debug tick", "last"], [values(b, topic)[-1] for topic in ("logs", "errors")])
 
 
+@scenario("a route takes the lines that a search with its filter finds")
+def _():
+    some, b = random.Random(1), Web()
+    forms = ["2026-01-01 10:00:00 {0} {1} {2}", "\x1b[31m{0}\x1b[0m {1} {2}", "\tat {1}({2})",
+             '{{"level":"{0}","msg":"{1}","n":"{2}"}}', 'level={0} team={1} n="{2}"',
+             '{{"log":"{0} team={1} {2}\\n","stream":"stderr"}}', "{1} {2} " + "x" * 900]
+    words = "shop", "Shop", "workshop", "sh\\u006fp", "audit trail", "audit", "hr"
+    lines = [some.choice(forms).format(some.choice(["DEBUG", "info", "ERROR", "loud"]),
+                                       some.choice(words), i) for i in range(2000)]
+    filters = ["team:shop level:error", '"audit trail"', "level:debug", "shop OR n:<50",
+               "level:>=error", "hr ~'[13]5'"]
+    for i in range(len(filters)):
+        b.create(f"t{i}")
+    b.create("logs", rollway_routes="\n".join(f"{f} -> t{i}" for i, f in enumerate(filters)))
+    for labels in "", "env=prod":
+        for topic in "logs", "all":
+            b.send(topic, body(lines), extra_fields=labels)
+    for i, one in enumerate(filters):
+        wanted = found(b, f"topic:all ({one})" + "".join(f" NOT ({f})" for f in filters[:i]))
+        assert wanted, one
+        same(wanted, found(b, f"topic:t{i}"), one)
+
+
 @scenario("Loki's labels, OTLP's attributes, bulk documents and syslog are routed")
 def _():
     address = "127.0.0.1", free_port()
@@ -82,7 +106,7 @@ def _():
     same(("password=***", []), (values(b, "errors")[1], found(b, "topic:errors p5")))
     piece = "2026-01-01T00:00:00Z stderr P ERROR pin="
     refused(422, "piece of a longer line", b.call("/api/v1/ingest", piece + "\n"))
-    columns = "#Fields: date time team pin\n2026-01-01 00:00:00 shop 1234\n"
+    columns = "#Fields: date time cs-method team pin\n2026-01-01 00:00:00 GET shop 1234\n"
     refused(422, "column", b.call("/api/v1/ingest", columns))
     same((2, 0), (b.end("errors"), b.end("shop")))
 

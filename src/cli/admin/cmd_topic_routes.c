@@ -59,7 +59,8 @@ static void try_record(void *arg, const struct rw_record *record)
 {
     struct trial *t = arg;
     struct rw_route_choice choice;
-    if (t->code || (t->code = rw_router_choose(t->router, record, &choice)))
+    if (t->code ||
+        (t->code = rw_router_choose(t->router, record, (struct rw_route_hints){0}, &choice)))
         return;
     const struct rw_str topic = choice.topic ? t->topics.names[choice.topic - 1] : t->named;
     const struct rw_str line = {(const char *)record->value.p, (int32_t)record->value.n};
