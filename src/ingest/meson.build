@@ -2,6 +2,6 @@
 ingest_lib = static_library('rw_ingest',
   'encodings.c', 'batches.c', 'spread.c', 'router.c', 'ignore.c', 'members.c', 'cuts.c', 'times.c', 'join.c', 'lines.c', 'reader.c',
   'bulk.c', 'protobuf.c', 'loki.c', 'otlp.c', 'syslog.c',
-  include_directories: inc, dependencies: [base, batch, line, mask])
+  include_directories: inc, dependencies: [base, batch, line, search, mask])
 ingest = declare_dependency(link_with: ingest_lib, include_directories: inc,
-  dependencies: [base, batch, line, mask])
+  dependencies: [base, batch, line, search, mask])

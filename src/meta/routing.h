@@ -5,6 +5,8 @@
 
 #define RW_ROUTES_KEY     "rollway.routes"
 #define RW_ROUTES_FEATURE "rollway.routes"
+/* Ends a search that follows. A client can go on from its position. */
+#define RW_ROUTES_CHANGED "routes have changed; start the search again"
 
 /* Null or empty: it has none. */
 static inline struct rw_str rw_topic_routes(const struct rw_meta_topic *t)

@@ -6,7 +6,7 @@ import random
 import socket
 import time
 
-from kit import batch, free_port, main, same, scenario, until
+from kit import batch, free_port, here, main, options, same, scenario, spawn, text_of, until
 from kit.logs import Web
 from kit.permits import CLUSTER
 from kit.requests import OF_TOPIC, SET
@@ -192,6 +192,14 @@ def _():
         assert "routes have changed" in str(list(rows(answer))[-1])
     with b.open("/api/v1/search", query="topic:logs", follow=1, position=position) as answer:
         same("level=debug tick", next(r for r in rows(answer) if "line" in r)["line"])
+    b.create("errors")
+    words = [options.program, "search", "topic:logs", "--follow", "-n", 9]
+    follower = spawn(words, here("out"), env=b.aim())
+    until(lambda: "tick" in text_of(here("out")), "the command does not follow")
+    b.configure("logs", rollway_routes="level:error -> errors")
+    b.send("logs", "level=error boom\n")
+    until(lambda: "boom" in text_of(here("out")), lambda: text_of(here("out")))
+    follower.kill()
 
 
 @scenario("the command shows, tries and checks routes")

@@ -149,7 +149,7 @@ int rw_routes_seen_check(struct rw_routes_seen *seen, const struct rw_shard *s,
     if (!seen->due_us || rw_shard_now_us(s) < seen->due_us)
         return RW_OK;
     if (hash_routes(s, who) != seen->hash)
-        return rw_err_set(ret_err, RW_E_AGAIN, "routes have changed; start the search again");
+        return rw_err_set(ret_err, RW_E_AGAIN, RW_ROUTES_CHANGED);
     seen->due_us = rw_shard_now_us(s) + LOOK_EVERY_US;
     return RW_OK;
 }

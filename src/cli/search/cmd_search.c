@@ -13,6 +13,7 @@
 #include "cli/search/print.h"
 #include "cli/search/request.h"
 #include "cli/times.h"
+#include "meta/routing.h"
 #include "os/os.h"
 #include "line/json.h"
 #include "search/advice.h"
@@ -170,9 +171,12 @@ static int show_end(struct command *c, struct rw_err *err)
     int rc = flush_output(c, &c->held);
     rw_progress_end(&c->progress);
     c->has_ended = true;
+    const bool is_rerouted = rw_str_is(error, RW_ROUTES_CHANGED);
+    c->is_reconnecting |= is_rerouted; /* no connection was lost */
     if (error.n)
         return rw_err_set(err,
-                          rw_str_is(error, "the broker is stopping") ? RW_E_CLOSED : RW_E_BROKER,
+                          is_rerouted || rw_str_is(error, "the broker is stopping") ? RW_E_CLOSED
+                                                                                    : RW_E_BROKER,
                           "%.*s", error.n, error.p);
     fprintf(stderr, "%.*s", explain.n, explain.p);
     report_if_partial(c, rw_search_member(p, "warning"));

@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+# The page needs nothing but what it starts.
