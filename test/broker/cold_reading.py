@@ -15,7 +15,7 @@ from kit import (
 from kit.bucket import KEY, SECRET, Bucket, refusal
 from kit.group_requests import commit
 from kit.logs import Web
-from kit.requests import fetch_request, records
+from kit.requests import OF_BROKER, fetch_request, records
 from kit.txn_requests import Producer, fetch_committed, visible
 
 LOCAL_START, KB = -4, 1 << 10
@@ -78,6 +78,7 @@ def _():
 @scenario("a session reads more cold partitions than the cache holds, within all its limits")
 def _():
     b = Cold("rollway.cold.cache.bytes=100000", partitions=8)
+    same("500", b.describe(OF_BROKER, "1")[1]["remote.fetch.max.wait.ms"]["value"])
     made = [b.fill(100, partition=p) for p in range(8)]
     b.freeze()
     c, got, session = b.client(), [[] for _ in made], {"session_id": 0, "session_epoch": 0}

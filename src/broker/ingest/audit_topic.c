@@ -130,6 +130,7 @@ static void write_gathered(struct rw_timer *timer)
         .patient = true,
         .wraps_lines = &t->wraps_lines,
         .always_creates = true,
+        .by.is_broker = true,
         .decode = add_lines,
         .done = write_ended};
     t->is_writing = true;

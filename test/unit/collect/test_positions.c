@@ -95,11 +95,32 @@ static void a_commit_counts_whole_or_not_at_all(void **state)
     rw_buf_deinit(&file);
 }
 
+static void routes_and_their_lanes_are_read_back(void **state)
+{
+    const struct rw_collect_head head = {
+        .topic = RW_STR_LIT("logs"),
+        .routing = {RW_STR_LIT("a -> b"), 7, 1, {{1, 2, 3, 4, 1}}, 1, {{RW_STR_LIT("b"), 9}}}};
+    struct rw_collect_head read;
+    struct rw_buf file = {0};
+    (void)state;
+    rw_collect_end_commit(&file, rw_collect_begin_commit(&file, &head));
+    assert_int_equal(file.p[8], 2); /* 0.6.0 must not take it over: it would not cut those lanes */
+    assert_int_equal(rw_collect_read_commits(rw_slice(file.p, file.n), keep, NULL, &read), RW_OK);
+    assert_string_equal(read.routing.routes.p, "a -> b");
+    assert_int_equal(read.routing.spool_start, 7);
+    assert_memory_equal(read.routing.rules, head.routing.rules, sizeof(head.routing.rules));
+    assert_int_equal(read.routing.n_lanes, 1);
+    assert_string_equal(read.routing.lanes[0].topic.p, "b");
+    assert_int_equal(read.routing.lanes[0].end, 9);
+    rw_buf_deinit(&file);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_bytes_stay_as_they_are),
         cmocka_unit_test(the_maker_of_a_link_is_hidden_from_earlier_releases),
+        cmocka_unit_test(routes_and_their_lanes_are_read_back),
         cmocka_unit_test(a_commit_counts_whole_or_not_at_all)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
