@@ -475,9 +475,9 @@ static bool answer_home_page(struct rw_http_call *call)
 }
 
 static const struct rw_http_route *const routes[] = {
-    rw_native_routes,    rw_loki_routes,    rw_alerting_routes,
-    rw_console_routes,   rw_ingest_routes,  rw_elasticsearch_routes,
-    rw_grpc_json_routes, rw_schemas_routes, NULL};
+    rw_native_routes,  rw_loki_routes,    rw_alerting_routes,
+    rw_console_routes, rw_ingest_routes,  rw_elasticsearch_routes,
+    rw_grpc_routes,    rw_schemas_routes, NULL};
 
 const struct rw_service rw_service = {
     .routes = routes,

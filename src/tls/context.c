@@ -277,7 +277,8 @@ static int use_trust(const struct rw_tls *t, SSL_CTX *context, const struct rw_t
 
 /* ---- contexts ---- */
 
-/* Browsers offer both and get HTTP/1.1; gRPC offers h2 alone. Kafka's clients offer nothing. */
+/* A client that offers both gets HTTP/1.1, which serves every route, gRPC's too. Most gRPC clients
+ * offer h2 alone, and Kafka's clients offer nothing. */
 static int choose_protocol(SSL *ssl, const uint8_t **ret_name, uint8_t *ret_n,
                            const uint8_t *offered, unsigned offered_n, void *arg)
 {

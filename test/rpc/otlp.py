@@ -15,7 +15,7 @@ from kit import PATIENCE, main, same, scenario, until
 from kit.calls import fails
 
 EXPORT = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
-TRANSPORTS = ("http1", "http2", "grpc")
+TRANSPORTS = ("http1", "http2", "grpc", "grpc-http1")
 LIMITS = ("rollway.ingest.request.max.bytes=2000000", "rollway.http.rpc.message.max.bytes=65536")
 
 
@@ -33,15 +33,16 @@ def logs(*lines):
 
 def export(b, transport, body, codec="", headers=(), path="/v1/logs", kind="x-protobuf"):
     """Returns the status, which for gRPC is its own, and the whole response."""
-    if transport == "grpc":
+    is_grpc = transport.startswith("grpc")
+    if is_grpc:
         body, path, kind = struct.pack(">BI", bool(codec), len(body)) + body, EXPORT, "grpc"
-    encoding = ("grpc" if transport == "grpc" else "content") + "-encoding:" + codec
+    encoding = ("grpc" if is_grpc else "content") + "-encoding:" + codec
     command = ["curl", "-si", "--noproxy", "*", "--data-binary", "@-", b.url + path]
     headers = ("expect:", "content-type:application/" + kind, encoding, *headers)
     command += ["-H" + header for header in headers]
-    command += ["--http2-prior-knowledge"] * (transport != "http1")
+    command += ["--http2-prior-knowledge"] * (not transport.endswith("http1"))
     response = subprocess.run(command, input=body, capture_output=True, timeout=PATIENCE).stdout
-    status = rb"grpc-status: (\d+)" if transport == "grpc" else rb"HTTP/\S+ (\d+)"
+    status = rb"grpc-status: (\d+)" if is_grpc else rb"HTTP/\S+ (\d+)"
     return int(re.search(status, response)[1]), response
 
 
@@ -52,7 +53,7 @@ def _():
               "zstd": subprocess.check_output("zstd", input=small),
               "snappy": bytes([len(small), len(small) - 1 << 2]) + small}
     with GrpcBroker(*LIMITS) as b:
-        for transport, ok in zip(TRANSPORTS, (200, 200, 0)):
+        for transport, ok in zip(TRANSPORTS, (200, 200, 0, 0)):
             for codec, body in bodies.items():
                 same(ok, export(b, transport, body, codec, ["x-rollway-topic:" + transport])[0])
             same(3003, b.count(transport))
@@ -63,6 +64,7 @@ def _():
 
 @scenario("HTTP/2 rejects and logs", "http2", [413, 415, 400])
 @scenario("gRPC rejects and logs", "grpc", [8, 12, 3])
+@scenario("gRPC over HTTP/1.1 rejects and logs", "grpc-http1", [8, 12, 3])
 def _(transport, statuses):
     bad = ((gzip.compress(logs(b"x" * 2000000)), "gzip"), (b"x", "br"), (logs(b"cut")[:-1], ""))
     with GrpcBroker(*LIMITS) as b:
@@ -81,6 +83,38 @@ def _():
         status, response = export(b, "http2", body, headers=["authorization:Bearer secret"], **how)
         same((200, b"{}"), (status, response.split()[-1]))
         same(["a=1"], b.lines("t"))
+
+
+@scenario("gRPC over HTTP/1.1 has every service, and a status in the headers if it fails early")
+def _() -> None:
+    def call(path: str, body: bytes = bytes(5), *headers: str) -> tuple[int, bytes]:
+        command = ["curl", "-si", "--noproxy", "*", "--data-binary", "@-", b.url + path,
+                   "-Hcontent-type:application/grpc", *("-H" + one for one in headers)]
+        response = subprocess.check_output(command, input=body, timeout=PATIENCE)
+        return int(re.findall(rb"grpc-status: (\d+)", response)[0]), response
+
+    def framed(message: bytes) -> bytes:
+        return struct.pack(">BI", 0, len(message)) + message
+
+    topics = "/rollway.v1.AdminService/ListTopics"
+    with GrpcBroker("rollway.http.ingest.token=secret") as b:
+        same(16, call(EXPORT)[0])
+        b.says("refused logs.*status=401")
+        same(0, call(EXPORT, framed(logs(b"paid")), "authorization:Bearer secret",
+                     "x-scope-orgid:shop")[0])
+        same(["shop"], [r["labels"]["__tenant_id__"] for r in b.records("logs")])
+        status, response = call(topics)
+        assert status == 0 and response.index(b"logs") < response.index(b"grpc-status"), response
+        assert framed(b"\x08\x01") in call("/grpc.health.v1.Health/Check")[1]
+        same(5, call("/grpc.health.v1.Health/Check", framed(field(1, b"none")))[0])
+        status, response = call("/grpc.health.v1.Health/Watch", bytes(5), "grpc-timeout:100m")
+        same(4, status)
+        for version in ("v1", "v1alpha"):
+            path = f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo"
+            same(2, call(path, framed(field(7, b"")) * 2)[1].count(b"rollway.v1.AdminService"))
+        same([12, 3, 3, 3, 12], [call(*one)[0] for one in (
+            (topics + "s",), (topics, bytes(4)), (topics, bytes(10)),
+            (topics, bytes(5), "grpc-timeout:soon"), (topics, bytes(5), "grpc-encoding:br"))])
 
 
 @scenario("a partial success is logged")

@@ -60,13 +60,3 @@ int64_t rw_grpc_timeout_us(struct rw_str text)
     const int64_t us = *unit == 'n' ? count / 1000 : count * unit_us[unit - units];
     return us ? us : 1;
 }
-
-void rw_grpc_put_message(struct rw_buf *out, const char *text)
-{
-    for (; *text; text++)
-        if (*text == '%' || (uint8_t)*text < ' ' || (uint8_t)*text > '~' ||
-            (*text == ' ' && !text[1]))
-            rw_buf_printf(out, "%%%02X", (uint8_t)*text);
-        else
-            rw_buf_add_u8(out, (uint8_t)*text);
-}

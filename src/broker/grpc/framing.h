@@ -20,7 +20,10 @@ struct rw_grpc_framer {
 RW_MUST int rw_grpc_unframe(struct rw_grpc_framer *f, struct rw_slice *rest, size_t bytes_max,
                             bool is_gzip);
 
+/* Why a call fails after RW_E_UNSUPPORTED or RW_E_CORRUPT, and if its input ends after RW_E_SHORT.
+ */
+#define RW_GRPC_BAD_MESSAGE "a message has a bad prefix, or is not compressed as grpc-encoding says"
+#define RW_GRPC_CUT_MESSAGE "the request ends inside a message"
+
 /* grpc-timeout, such as "500m". At least 1; 0: it is malformed. */
 int64_t rw_grpc_timeout_us(struct rw_str text);
-/* grpc-message. */
-void rw_grpc_put_message(struct rw_buf *out, const char *text);

@@ -147,7 +147,7 @@ static void put_requests(struct rw_rpc_call *call, struct rw_slice body)
     rw_rpc_end_input(call);
 }
 
-static void call_method(struct rw_http_call *http)
+void rw_grpc_call_by_json(struct rw_http_call *http)
 {
     struct rw_rpc_hub *hub = rw_rpc_hub_of(http->shard);
     const struct rw_rpc_method *method =
@@ -176,9 +176,3 @@ static void call_method(struct rw_http_call *http)
         put_requests(x->call, http->body);
     }
 }
-
-const struct rw_http_route rw_grpc_json_routes[] = {
-    {"/rollway.v1.BrokerService/*", RW_HTTP_POST, RW_HTTP_RPC, call_method},
-    {"/rollway.v1.AdminService/*", RW_HTTP_POST, RW_HTTP_RPC, call_method},
-    {"/rollway.v1.SearchService/*", RW_HTTP_POST, RW_HTTP_RPC, call_method},
-    {0}};

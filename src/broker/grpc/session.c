@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "broker/grpc/export.h"
 #include "broker/grpc/framing.h"
+#include "broker/http/grpc_status.h"
 #include "broker/http/tenant.h"
 
 enum { STREAM_WINDOW = 1 << 20, CONNECTION_WINDOW = 16 << 20, FRAME_BYTES = 1 << 20 };
@@ -245,11 +246,6 @@ static void keep_header(struct rw_grpc_session *s, char *to, size_t size, struct
                                             value.p) >= size - at;
 }
 
-static bool is_grpc_type(struct rw_str type)
-{
-    return rw_str_is(type, "application/grpc") || rw_str_is(type, "application/grpc+proto");
-}
-
 static bool is_export(const struct rw_grpc_head *g)
 {
     return g->method && g->method->guard == RW_HTTP_INGEST;
@@ -276,7 +272,7 @@ static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const ui
     } else if ((name.n > 0 && name.p[0] == ':') || rw_str_is(name, "te")) {
         return 0; /* every call has them, and they say nothing here */
     } else if (rw_str_is(name, "content-type")) {
-        g->is_grpc = is_grpc_type(value);
+        g->is_grpc = rw_http_is_grpc_type(value);
         g->is_protobuf = memmem(value.p, n_value, "protobuf", strlen("protobuf"));
     } else if (rw_str_is(name, "grpc-timeout")) {
         g->timeout_us = rw_grpc_timeout_us(value);
@@ -405,7 +401,7 @@ static int take_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *arg
     if (st->is_plain)
         put_message(st);
     if (st->framer.n_prefix)
-        rw_rpc_fail(st->call, RW_RPC_INVALID_ARGUMENT, "the request ends inside a message");
+        rw_rpc_fail(st->call, RW_RPC_INVALID_ARGUMENT, RW_GRPC_CUT_MESSAGE);
     rw_rpc_end_input(st->call);
     return 0;
 }
@@ -434,8 +430,7 @@ static void take_messages(struct stream *st, struct rw_slice rest)
         else if (code == RW_E_NOMEM)
             rw_rpc_no_memory(call);
         else if (code != RW_E_SHORT)
-            rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
-                        "a message has a bad prefix, or is not compressed as grpc-encoding says");
+            rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, RW_GRPC_BAD_MESSAGE);
         rw_rpc_hold(call, &st->held, st->framer.body.cap);
     }
     if (st->framer.body.n / STREAM_WINDOW > before / STREAM_WINDOW)

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/varint.h"
 #include "broker/http/cookies.h"
+#include "broker/http/grpc_status.h"
 #include "broker/http/http_private.h"
 #include "broker/http/subrequest.h"
 #include "broker/http/warnings.h"
@@ -190,6 +191,8 @@ void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...
         rw_http_ask_for_login(call);
     if ((status == 429 || status == 503) && !strstr(rw_buf_cstr(&call->headers), "Retry-After:"))
         rw_buf_add_str(&call->headers, "Retry-After: 1\r\n");
+    if (call->req->is_grpc) /* OpenTelemetry's exporters retry only by this header */
+        rw_http_put_grpc_status(&call->headers, rw_http_grpc_status_of(status), text);
     if (wants_rpc_status(call->req)) {
         answer_rpc_status(call, status, text);
         return;
@@ -273,5 +276,15 @@ void rw_http_stream_end(struct rw_http_call *call, const char *failure)
         c->parse.req.keep_alive = false;
     else if (c->framing == RW_HTTP_CHUNKS)
         rw_buf_add_str(&c->out, "0\r\n\r\n");
+    rw_http_end_call(c);
+}
+
+void rw_http_stream_end_with_trailers(struct rw_http_call *call, struct rw_buf *take_lines)
+{
+    struct rw_http_conn *c = rw_http_conn_of(call);
+    if (c->framing == RW_HTTP_CHUNKS)
+        rw_buf_printf(&c->out, "0\r\n%s\r\n", rw_buf_cstr(take_lines));
+    c->out.failed |= take_lines->failed;
+    rw_buf_deinit(take_lines);
     rw_http_end_call(c);
 }

@@ -99,6 +99,8 @@ bool rw_http_stream_is_full(const struct rw_http_call *call);
 /* With a `failure`, a WebSocket closes with that reason, and a chunked answer is cut off so that no
  * client takes it for complete. */
 void rw_http_stream_end(struct rw_http_call *call, const char *failure);
+/* For a stream that is no WebSocket. Each line has its CRLF. Frees the buffer. */
+void rw_http_stream_end_with_trailers(struct rw_http_call *call, struct rw_buf *take_lines);
 
 /* ---- HTTP/2: the service's handler has the whole connection as one call ----
  */

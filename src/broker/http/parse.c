@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 #include "base/assert.h"
+#include "broker/http/grpc_status.h"
 #include "broker/http/http_private.h"
 #include "broker/http/tenant.h"
 
@@ -89,6 +90,8 @@ static char *place_of(struct rw_http_parser *p, size_t *ret_cap)
                 {"expect", r->expect, sizeof(r->expect)},
                 {"content-type", r->content_type, sizeof(r->content_type)},
                 {"content-encoding", r->content_encoding, sizeof(r->content_encoding)},
+                {"grpc-encoding", r->grpc_encoding, sizeof(r->grpc_encoding)},
+                {"grpc-timeout", r->grpc_timeout, sizeof(r->grpc_timeout)},
                 {"authorization", r->authorization, sizeof(r->authorization)},
                 {"cookie", r->cookie, sizeof(r->cookie)},
                 {"x-requested-with", r->requested_with, sizeof(r->requested_with)},
@@ -214,6 +217,7 @@ static int on_headers_complete(llhttp_t *l)
                     : method == HTTP_DELETE                   ? RW_HTTP_DELETE
                                                               : 0;
     p->req.old = is_old(l);
+    p->req.is_grpc = rw_http_is_grpc_type(rw_str(p->req.content_type));
     split_target(&p->req);
     rw_http_settle_tenant(&p->req);
     if (p->long_query.n)

@@ -26,6 +26,7 @@ struct rw_http_request {
     unsigned method; /* enum rw_http_method; 0: another one */
     bool head;       /* HEAD: answer without body */
     bool options;    /* OPTIONS: answer with what is allowed */
+    bool is_grpc;    /* by its Content-Type */
     bool keep_alive;
     bool old;                        /* HTTP/1.0: no chunks, and keep-alive must be announced */
     int refuse;                      /* status for a malformed or oversized request; 0: fine */
@@ -38,6 +39,7 @@ struct rw_http_request {
     char expect[32];
     char content_type[128];
     char content_encoding[32];
+    char grpc_encoding[32], grpc_timeout[16];
     char authorization[RW_HTTP_HEADER_BYTES]; /* a token with many groups has over 10 kB */
     char cookie[8192];                        /* other programs on the same host add theirs */
     char requested_with[16];                  /* X-Requested-With: the console sends it */

@@ -136,8 +136,10 @@ enum rw_http_body rw_http_admit(struct rw_http_parser *p)
         p->req.refuse = 414;
         c->route = NULL;
     }
+    if (!c->route)
+        return RW_HTTP_BODY_SKIP;
     if (!is_guarded(c))
-        return c->route ? RW_HTTP_BODY_DISCARD : RW_HTTP_BODY_SKIP;
+        return p->req.is_grpc ? RW_HTTP_BODY_KEEP : RW_HTTP_BODY_DISCARD;
     rw_http_restore_token(&c->call, c->route->guard, &p->req);
     c->login = rw_http_login_new(&c->call, c->route->guard, &p->req, rw_http_login_changed, c);
     if (check_guard(c).status)
@@ -231,6 +233,17 @@ static void call_guarded(struct rw_http_conn *c)
         rw_http_fail(&c->call, 429, TOO_MANY);
 }
 
+/* gRPC's health service needs no login, but its calls may last, and so count as all others do. */
+static void call_public_grpc(struct rw_http_conn *c)
+{
+    if (!c->http->serving)
+        rw_http_fail(&c->call, 503, RW_HTTP_NOT_SERVING);
+    else if (take_room(c, RW_HTTP_RPC))
+        c->route->handle(&c->call);
+    else
+        rw_http_fail(&c->call, 429, TOO_MANY);
+}
+
 struct rw_http_front *rw_http_front_for(const struct rw_http_conn *c)
 {
     const enum rw_http_guard guard = c->route->guard;
@@ -261,6 +274,8 @@ void rw_http_route(struct rw_http_conn *c)
         rw_http_move(c);
     else if (guarded)
         call_guarded(c);
+    else if (r->is_grpc)
+        call_public_grpc(c);
     else
         c->route->handle(&c->call);
 }

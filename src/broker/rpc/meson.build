@@ -74,6 +74,7 @@ rpc_sources = files(
   '../grpc/json.c',
   '../grpc/json_route.c',
   '../grpc/framing.c',
+  '../grpc/http1_route.c',
   '../grpc/export.c',
   '../grpc/session.c',
   '../grpc/socket.c')

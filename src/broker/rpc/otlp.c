@@ -1,6 +1,7 @@
 /* OpenTelemetry's logs over HTTP/2, with or without gRPC, go to the handler of POST /v1/logs. */
 #include "broker/rpc/otlp.h"
 
+#include "broker/http/grpc_status.h"
 #include "broker/http/subrequest.h"
 #include "broker/ingest/ingest.h"
 #include "broker/rpc/door.h"
@@ -13,18 +14,7 @@ struct forwarding {
 
 static enum rw_rpc_status status_of(const struct rw_rpc_call *call, int http)
 {
-    switch (http) {
-    case 400:
-        return RW_RPC_INVALID_ARGUMENT;
-    case 403:
-        return rw_rpc_refusal(call);
-    case 413:
-        return RW_RPC_RESOURCE_EXHAUSTED;
-    case 415:
-        return RW_RPC_UNIMPLEMENTED;
-    default:
-        return RW_RPC_UNAVAILABLE;
-    }
+    return http == 403 ? rw_rpc_refusal(call) : (enum rw_rpc_status)rw_http_grpc_status_of(http);
 }
 
 static void answer_export(struct rw_http_subrequest *sub, int status, const char *type,
