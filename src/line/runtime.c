@@ -1,81 +1,81 @@
-/* See runtime.h. */
+/* See runtime.h. Only wrapper.c knows what a wrapper looks like. */
 #include "line/runtime.h"
 
-#include "base/json_scan.h"
 #include "line/json.h"
 #include "line/nested.h"
-#include "line/prefix.h"
+#include "line/parse.h"
 #include "line/text.h"
-
-/* With any other member it is a shipper's document, or the program's own. */
-static bool read_docker(struct rw_str line, struct rw_json_value *ret_text,
-                        struct rw_str *ret_stream)
-{
-    if (!rw_text_begins(line, "{\"log\":"))
-        return false;
-    struct rw_json_scan scan = rw_json_scan(line, NULL);
-    struct rw_json_value name, value, text = {0};
-    struct rw_str stream = RW_STR_NULL;
-    while (rw_json_next_member(&scan, &name, &value) == RW_OK) {
-        if (rw_str_is(name.text, "log"))
-            text = value;
-        else if (rw_str_is(name.text, "stream"))
-            stream = value.text;
-        else if (!rw_str_is(name.text, "time") && !rw_str_is(name.text, "attrs"))
-            return false;
-    }
-    if (text.kind != RW_JSON_STRING || !stream.p)
-        return false;
-    *ret_text = text;
-    *ret_stream = stream;
-    return true;
-}
-
-static bool read_journal(struct rw_str line, struct rw_json_value *ret_text)
-{
-    static const char cursor[] = "\"__CURSOR\"";
-    if (!memmem(line.p, (size_t)line.n, cursor, strlen(cursor)))
-        return false;
-    struct rw_json_scan scan = rw_json_scan(line, NULL);
-    for (struct rw_json_value name, value; rw_json_next_member(&scan, &name, &value) == RW_OK;)
-        if (rw_str_is(name.text, "MESSAGE")) {
-            *ret_text = value;
-            return true;
-        }
-    return false;
-}
+#include "line/wrapper.h"
 
 static void take_cri_prefix(struct rw_line_written *w)
 {
     struct rw_str text = w->text;
     const struct rw_str stream = rw_line_take_prefix(&text).stream;
     if (stream.p)
-        *w = (struct rw_line_written){text, stream, RW_STR_NULL};
+        *w = (struct rw_line_written){text, stream, RW_STR_NULL, RW_STR_NULL};
+}
+
+static bool holds_bytes(const struct rw_line_record *r, const struct rw_line_wrapping *w)
+{
+    for (size_t i = 0; i < r->n; i++)
+        if (r->fields[i].name.p == w->member.p)
+            return r->fields[i].value.kind == RW_LINE_NESTED;
+    return false;
+}
+
+/* Null: the line stays whole. A prefix that is not CRI's stays, as it does on a bare line. */
+static struct rw_str text_inside(struct rw_line_record *r, const struct rw_line_wrapping *w)
+{
+    if (!w->text.p || rw_line_may_be_programs_own(r, w))
+        return RW_STR_NULL;
+    const struct rw_str text = rw_text_without_line_end(w->prefix.stream.p ? w->text : w->message);
+    if (!holds_bytes(r, w))
+        return text;
+    /* The index has only the journal's bytes as text, and without their colours. */
+    return rw_line_is_of_journal(w) ? rw_line_without_colours(text, &r->arena) : RW_STR_NULL;
+}
+
+/* Parses with the caller's arena and without an allocation of its own, because a query comes here
+ * for each line. False: no memory. */
+static bool take_json(unsigned wrappers, struct rw_arena *arena, struct rw_line_written *written)
+{
+    struct rw_line_field fields[RW_LINE_FIELDS_MAX];
+    struct rw_line_record r = {fields, .cap = RW_LINE_FIELDS_MAX, .form = RW_LINE_JSON,
+                               .arena = *arena};
+    const int rc = rw_line_json_object(written->text, &r, NULL);
+    const struct rw_line_wrapping w = rc ? (struct rw_line_wrapping){0} : rw_line_unwrap(&r);
+    const struct rw_str text = text_inside(&r, &w);
+    const struct rw_str json = written->json.p ? written->json : written->text;
+    if (text.p &&
+        wrappers & (rw_line_is_of_journal(&w) ? RW_WRAPPERS_OF_JOURNAL : RW_WRAPPERS_OF_CONTAINERS))
+        *written = (struct rw_line_written){text, rw_line_output(&r, &w), json, RW_STR_NULL};
+    else
+        written->kept = text;
+    *arena = r.arena;
+    return rc != RW_E_TOO_BIG || r.n == RW_LINE_FIELDS_MAX;
 }
 
 bool rw_line_as_written(struct rw_str line, unsigned wrappers, struct rw_arena *arena,
                         struct rw_line_written *written)
 {
-    const bool of_containers = wrappers & RW_WRAPPERS_OF_CONTAINERS;
-    struct rw_str stream = RW_STR_NULL;
-    struct rw_json_value v;
-    *written = (struct rw_line_written){line, RW_STR_NULL, RW_STR_NULL};
-    if (of_containers && line.n > 0 && rw_text_is_digit(line.p[0]))
+    *written = (struct rw_line_written){line, RW_STR_NULL, RW_STR_NULL, RW_STR_NULL};
+    if (!wrappers || line.n <= 0)
+        return true;
+    if (wrappers & RW_WRAPPERS_OF_CONTAINERS && rw_text_is_digit(line.p[0]))
         take_cri_prefix(written);
-    if (line.n <= 0 || line.p[0] != '{' ||
-        !((of_containers && read_docker(line, &v, &stream)) ||
-          (wrappers & RW_WRAPPERS_OF_JOURNAL && read_journal(line, &v))))
+    if (line.p[0] != '{' || !rw_line_may_hold_line(line))
         return true;
-    if (v.kind == RW_JSON_STRING && v.escapes) {
-        char *room = rw_arena_alloc(arena, (size_t)v.text.n);
-        if (!room)
-            return false;
-        v.text = rw_text_between(room, room + rw_json_decode(v.text, (uint8_t *)room, NULL));
-    }
-    if (v.kind == RW_JSON_ARRAY && rw_line_json_bytes(v.text, arena, &v.text))
-        v.text = rw_line_without_colours(v.text, arena); /* the index has none of them either */
-    else if (v.kind != RW_JSON_STRING)
-        return true;
-    *written = (struct rw_line_written){rw_text_without_line_end(v.text), stream, line};
-    return true;
+    if (!take_json(wrappers, arena, written))
+        return false;
+    /* A shipper that reads Docker's files as text wraps their lines once more. */
+    return !written->json.p || written->stream.p || !rw_text_begins(written->text, "{\"log\":") ||
+           take_json(wrappers, arena, written);
+}
+
+int rw_line_behind_head(struct rw_str line, struct rw_line_record *scratch, struct rw_str *ret_text)
+{
+    const int rc = rw_line_parse(RW_LINE_AUTO, NULL, line, scratch, NULL);
+    if (rc == RW_OK)
+        *ret_text = scratch->form == RW_LINE_JSON ? RW_STR_NULL : rw_line_unwrap(scratch).text;
+    return rc;
 }

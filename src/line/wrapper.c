@@ -10,7 +10,9 @@
  */
 #include "line/wrapper.h"
 
+#include "base/assert.h"
 #include "base/json_scan.h"
+#include "base/lanes.h"
 #include "base/map.h"
 #include "line/head.h"
 #include "line/json.h"
@@ -54,13 +56,55 @@ static bool is_merged(const struct rw_line_record *r, struct rw_str message)
     return false;
 }
 
+/* clang-format off */
+#define HOLDER(literal, needs_shipper) {{literal, sizeof(literal) - 1}, needs_shipper}
+const struct rw_line_holder rw_line_holders[] = {
+    HOLDER("log", false), HOLDER("MESSAGE", false), HOLDER("textPayload", false),
+    HOLDER("message", true), HOLDER("short_message", true), {{0}, false}};
+/* clang-format on */
+
+enum { HOLDERS = RW_COUNT(rw_line_holders) - 1 };
+
 static bool holds_line(const struct rw_line_record *r, const struct rw_line_field *f)
 {
-    if (IS(f->name, "message"))
-        return rw_line_is_shipped(r) && !is_merged(r, f->value.text);
-    if (IS(f->name, "short_message"))
-        return rw_line_is_shipped(r);
-    return IS(f->name, "log") || IS(f->name, "MESSAGE") || IS(f->name, "textPayload");
+#pragma GCC unroll 8
+    for (size_t i = 0; i < HOLDERS; i++)
+        if (rw_str_eq(f->name, rw_line_holders[i].name))
+            return !rw_line_holders[i].needs_shipper ||
+                   (rw_line_is_shipped(r) &&
+                    !(IS(f->name, "message") && is_merged(r, f->value.text)));
+    return false;
+}
+
+static inline bool follows_holder(const char *start, const char *colon)
+{
+    const char *quote = colon - 1;
+    while (quote > start && (uint8_t)*quote <= ' ')
+        quote--;
+    if (*quote != '"')
+        return false;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < HOLDERS; i++) {
+        const struct rw_str name = rw_line_holders[i].name;
+        if (quote - start > name.n && quote[-name.n - 1] == '"' &&
+            memcmp(quote - name.n, name.p, (size_t)name.n) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool rw_line_may_hold_line(struct rw_str json)
+{
+    int32_t at = 1;
+    for (; json.n - at >= RW_LANES; at += RW_LANES)
+        for (uint32_t m = rw_lanes_mask(rw_lanes_between(rw_lanes_load(json.p + at), ':', ':')); m;
+             m &= m - 1)
+            if (follows_holder(json.p, json.p + at + __builtin_ctz(m)))
+                return true;
+    for (; at < json.n; at++)
+        if (json.p[at] == ':' && follows_holder(json.p, json.p + at))
+            return true;
+    return false;
 }
 
 /* A message beside it, by a name that says more, is one that a shipper has taken out of it. */
@@ -104,7 +148,25 @@ struct rw_line_wrapping rw_line_unwrap(struct rw_line_record *r)
     return w;
 }
 
+bool rw_line_may_be_programs_own(const struct rw_line_record *r, const struct rw_line_wrapping *w)
+{
+    return IS(w->member, "log") && !rw_line_is_shipped(r) && is_merged(r, w->text);
+}
+
+bool rw_line_is_of_journal(const struct rw_line_wrapping *w)
+{
+    return IS(w->member, "MESSAGE");
+}
+
 /* ---- streams ---- */
+
+struct rw_str rw_line_output(const struct rw_line_record *r, const struct rw_line_wrapping *w)
+{
+    for (size_t i = 0; w->member.p && i < r->n; i++)
+        if (IS(r->fields[i].name, "stream") && is_shippers(&r->fields[i]))
+            return r->fields[i].value.text;
+    return w->prefix.stream;
+}
 
 bool rw_line_names_stream(struct rw_str name)
 {

@@ -186,14 +186,15 @@ static bool add_picks(struct rw_logql_pipeline *p, const struct rw_logql_stage *
     return true;
 }
 
-/* For `| json | line_format "{{.log}}"`. False: the line has no wrapper of JSON, or was changed. */
-static bool add_wrapper(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
+/* False: it is none, and nothing was added. */
+static bool add_object(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage,
+                       struct rw_logql_picker *picker, struct rw_str json)
 {
-    if (!p->written.json.p || p->line.p != p->written.text.p)
+    if (json.n <= 0 || json.p[0] != '{')
         return false;
-    if (add_picks(p, stage, &p->wrapper_picker, p->written.json))
+    if (add_picks(p, stage, picker, json))
         return true;
-    struct rw_json_scan scan = rw_json_scan(p->written.json, NULL);
+    struct rw_json_scan scan = rw_json_scan(json, NULL);
     struct rw_json_value whole;
     if (rw_json_next(&scan, &whole))
         return false;
@@ -201,29 +202,57 @@ static bool add_wrapper(struct rw_logql_pipeline *p, const struct rw_logql_stage
     return true;
 }
 
-static void extract_json(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
+/* No stage has changed the line, and the query does not ask for it as it is stored. */
+static bool may_look_inside(const struct rw_logql_pipeline *p)
 {
-    const bool is_wrapped = add_wrapper(p, stage);
+    return p->wrappers && p->line.p == p->written.text.p;
+}
+
+/* Filters see the header of a syslog line, but a parser that fails on it reads what follows. */
+static bool add_object_behind_head(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
+{
+    struct rw_str text = RW_STR_NULL;
+    if (!may_look_inside(p) || p->line.n < 2 || !memchr(p->line.p + 1, '{', (size_t)p->line.n - 1))
+        return false;
+    if (rw_line_behind_head(p->line, &p->pairs, &text))
+        p->failure = "out of memory";
+    return add_object(p, stage, &p->line_picker, rw_logql_copy(p, text));
+}
+
+static bool add_line(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
+{
     if (add_picks(p, stage, &p->line_picker, p->line))
-        return;
+        return true;
     struct rw_json_scan scan = rw_json_scan(p->line, NULL);
     struct rw_json_value whole;
-    if ((rw_json_next(&scan, &whole) == RW_OK || read_mended(p, &scan, &whole)) &&
-        (whole.kind == RW_JSON_OBJECT || (whole.kind == RW_JSON_ARRAY && stage->items)))
-        add_members(p, stage, scan, whole);
-    else if (!is_wrapped)
+    if ((rw_json_next(&scan, &whole) != RW_OK && !read_mended(p, &scan, &whole)) ||
+        (whole.kind != RW_JSON_OBJECT && (whole.kind != RW_JSON_ARRAY || !stage->items)))
+        return false;
+    add_members(p, stage, scan, whole);
+    return true;
+}
+
+/* A wrapper's members come first, for `| json | line_format "{{.log}}"`. */
+static void extract_json(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
+{
+    const bool is_wrapped =
+        may_look_inside(p) && add_object(p, stage, &p->wrapper_picker, p->written.json);
+    if (!add_line(p, stage) && !add_object_behind_head(p, stage) && !is_wrapped)
         rw_logql_set_error(p, "JSONParserErr", "the line is not a JSON object");
+    if (may_look_inside(p))
+        add_object(p, stage, &p->wrapper_picker, p->written.kept);
 }
 
 /* ---- the others ---- */
 
 static void extract_logfmt(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
+    const struct rw_str line = may_look_inside(p) && p->written.kept.p ? p->written.kept : p->line;
     /* Grafana asks for `| json | logfmt` when it does not know which it is. */
-    if (p->line.n && p->line.p[0] == '{' && !stage->strict)
+    if (line.n && line.p[0] == '{' && !stage->strict)
         return;
     rw_line_record_clear(&p->pairs);
-    if (rw_line_parse_logfmt(p->line, stage->strict ? RW_LINE_LOGFMT_KEYS : RW_LINE_LOGFMT_PAIRS,
+    if (rw_line_parse_logfmt(line, stage->strict ? RW_LINE_LOGFMT_KEYS : RW_LINE_LOGFMT_PAIRS,
                              &p->pairs, NULL))
         rw_logql_set_error(p, "LogfmtParserErr", "the line is not logfmt");
     for (size_t i = 0; i < p->pairs.n; i++) {

@@ -311,7 +311,7 @@ static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
     if (p->selection->line == RW_LOGQL_LINE_STORED) { /* it keeps the metadata `stream` */
         r->failed |=
             !rw_line_as_written(r->line, RW_WRAPPERS_OF_CONTAINERS, &r->arena, &p->written);
-        p->written = (struct rw_line_written){r->line, p->written.stream, RW_STR_NULL};
+        p->written = (struct rw_line_written){r->line, p->written.stream, RW_STR_NULL, RW_STR_NULL};
     }
     p->line = p->written.text;
     p->time_ns = rw_search_record_time_ns(r);

@@ -2,6 +2,7 @@
 #include "logql/stored_probe.h"
 
 #include "base/order.h"
+#include "line/wrapper.h"
 #include "logql/pipeline.h"
 
 enum { NS_PER_MS = 1000000 };
@@ -18,6 +19,21 @@ static bool can_reject_lines(const struct rw_logql_selection *selection)
     return false;
 }
 
+static bool filters_text(const struct rw_logql_condition *c)
+{
+    return c->child ? filters_text(c->child) : c->name.n <= 0;
+}
+
+/* The parsers json and logfmt find no more in a stored document than in an unwrapped one. */
+static bool reads_text(const struct rw_logql_selection *selection)
+{
+    for (const struct rw_logql_stage *s = selection->stages; s; s = s->next)
+        if (s->kind == RW_LOGQL_REGEXP || s->kind == RW_LOGQL_LINE_FORMAT ||
+            (s->kind == RW_LOGQL_FILTER && filters_text(s->condition)))
+            return true;
+    return false;
+}
+
 struct rw_query *rw_logql_probe_stored_lines(const struct rw_logql_selection *selection,
                                              int64_t from_ns, int64_t to_ns, struct rw_arena *arena)
 {
@@ -30,6 +46,9 @@ struct rw_query *rw_logql_probe_stored_lines(const struct rw_logql_selection *se
         return NULL;
     /* A line end closes a comment. */
     rw_buf_printf(&text, "%.*s\n" ONLY_WRAPPED, selection->selector.n, selection->selector.p);
+    for (const struct rw_line_holder *h = rw_line_holders; h->name.p; h++)
+        if (!h->needs_shipper || reads_text(selection))
+            rw_buf_printf(&text, " or `\"%s\":`", h->name.p);
     for (const struct rw_logql_stage *s = selection->stages; s; s = s->next) {
         if (s->kind == RW_LOGQL_UNWRAP)
             rw_buf_printf(&text, "\n| %.*s =~ `[-+.]*[0-9].*`", s->text.n, s->text.p);

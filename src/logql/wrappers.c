@@ -17,9 +17,10 @@ static bool has_any(struct rw_str text, const char *const *parts)
 
 static bool quotes_wrapper(struct rw_str text)
 {
-    static const char *const parts[] = {"stdout F",  "stderr F",    " stdout ",    " stderr ",
-                                        "\"log\":",  "\"stream\":", "\"MESSAGE\"", "\"PRIORITY\"",
-                                        "_SYSTEMD_", "__CURSOR",    NULL};
+    static const char *const parts[] = {
+        "stdout F",        "stderr F",        " stdout ",     " stderr ",          "\"log\":",
+        "\"stream\":",     "\"MESSAGE\"",     "\"PRIORITY\"", "_SYSTEMD_",         "__CURSOR",
+        "\"textPayload\"", "\"kubernetes\":", "\"pod_name\"", "\"log_file_path\"", NULL};
     return has_any(text, parts);
 }
 

@@ -28,20 +28,40 @@ static void wrappers_go_if_they_are_named(void **state)
     expect("{\"MESSAGE\":\"a\",\"__CURSOR\":\"c\"}", RW_WRAPPERS_OF_CONTAINERS, NULL);
 }
 
+static void documents_of_shippers_are_wrappers(void **state)
+{
+    (void)state;
+    static const char *const documents[] = {
+        "{\"log\":\"a\"}",
+        "{\"log_file_path\": \"/var/log/app/a.log\", \"log\" : \"a\", \"host\": \"web1\"}",
+        "{\"log\":\"a\",\"stream\":\"stdout\",\"kubernetes\":{}}",
+        "{\"agent\":{},\"log\":{\"offset\":1},\"message\":\"2026-01-01T00:00:00Z stdout F a\"}",
+        "{\"textPayload\":\"a\",\"severity\":\"ERROR\",\"resource\":{}}",
+        "{\"short_message\":\"a\",\"_container_id\":\"1\"}",
+        "{\"log\":\"{\\\"log\\\":\\\"a\\\\n\\\",\\\"stream\\\":\\\"stdout\\\"}\"}"};
+    for (size_t i = 0; i < sizeof(documents) / sizeof(documents[0]); i++) {
+        expect(documents[i], RW_WRAPPERS_OF_CONTAINERS, "a");
+        expect(documents[i], RW_WRAPPERS_OF_JOURNAL, NULL);
+    }
+}
+
 static void what_only_resembles_one_stays(void **state)
 {
     (void)state;
     expect("", RW_WRAPPERS_ALL, NULL);
     expect("2026-01-01T00:00:00.123456789Z INFO a", RW_WRAPPERS_ALL, NULL);
-    expect("{\"log\":\"a\"}", RW_WRAPPERS_ALL, NULL);
+    expect("{\"level\":\"info\",\"log\":\"a\"}", RW_WRAPPERS_ALL, NULL);
+    expect("{\"message\":\"a\",\"user\":\"bob\"}", RW_WRAPPERS_ALL, NULL);
+    expect("{\"log\":\"a\",\"msg\":\"b\",\"kubernetes\":{}}", RW_WRAPPERS_ALL, NULL);
+    expect("{\"log\":[104,105]}", RW_WRAPPERS_ALL, NULL);
     expect("{\"log\":\"cut", RW_WRAPPERS_ALL, NULL);
-    expect("{\"log\":\"a\",\"stream\":\"stdout\",\"kubernetes\":{}}", RW_WRAPPERS_ALL, NULL);
     expect("{\"MESSAGE\":null,\"__CURSOR\":\"c\"}", RW_WRAPPERS_ALL, NULL);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(wrappers_go_if_they_are_named),
+                                       cmocka_unit_test(documents_of_shippers_are_wrappers),
                                        cmocka_unit_test(what_only_resembles_one_stays)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
