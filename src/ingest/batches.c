@@ -72,6 +72,8 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
 {
     *in = (struct rw_ingest){.options = *options};
     rw_line_record_init(&in->fields);
+    rw_line_record_init(&in->wrapped[0]);
+    rw_line_record_init(&in->wrapped[1]);
     rw_line_record_init(&in->spread_fields);
     in->options.partitions = options->partitions > 0 ? options->partitions : 1;
     if (options->masks && !(in->masker = rw_alloc(sizeof(*in->masker)))) {
@@ -124,6 +126,8 @@ void rw_ingest_deinit(struct rw_ingest *in)
     rw_buf_deinit(&in->entry_labels);
     rw_line_record_deinit(&in->spread_fields);
     rw_line_record_deinit(&in->fields);
+    rw_line_record_deinit(&in->wrapped[0]);
+    rw_line_record_deinit(&in->wrapped[1]);
     rw_zone_deinit(&in->zone);
     rw_buf_deinit(&in->batches);
     rw_free(in->checks);

@@ -9,6 +9,7 @@
 #include "ingest/router.h"
 #include "ingest/spread.h"
 #include "line/entry.h"
+#include "line/level.h"
 #include "line/parse.h"
 #include "line/time.h"
 #include "line/zone.h"
@@ -30,6 +31,8 @@ struct rw_ingest_options {
     const char *time_format;  /* see line/time.h; NULL: the usual ones */
     struct rw_str time_zone;  /* of times without one; empty: UTC */
     struct rw_zone_files zone_files;
+    struct rw_str level_field;        /* "a,b"; empty: the usual names */
+    struct rw_line_scale level_scale; /* without steps: the field's name tells it */
     struct rw_spread spread;
     int32_t partitions; /* the topic's */
     uint64_t sender;    /* of its connection: equal numbers go to the same partition */
@@ -134,6 +137,7 @@ struct rw_ingest {
     bool is_in_utc;           /* the caller knows that they are not in the host's zone */
     enum rw_line_order order; /* 0: not looked for yet */
     int time_column;          /* the same; -1: there is none */
+    struct rw_line_record wrapped[2]; /* a line inside a wrapper, and one inside that */
 };
 
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options);

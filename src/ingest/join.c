@@ -9,6 +9,7 @@
 #include "ingest/cuts.h"
 #include "ingest/formats.h"
 #include "ingest/ignore.h"
+#include "ingest/levels.h"
 #include "line/parse.h"
 #include "line/pieces.h"
 #include "mask/masker.h"
@@ -234,7 +235,7 @@ void rw_ingest_add_joined(struct rw_ingest *in, int64_t time_ns, struct rw_str l
 {
     struct rw_str text = line;
     if (in->n_held > 0 || rw_ingest_follows_cuts(in) || line.n >= JSON_PIECE_BYTES_MIN ||
-        rw_line_take_prefix(&text).is_piece ||
+        rw_line_take_prefix(&text).is_piece || rw_ingest_names_level(in) ||
         (in->masker && rw_mask_may_have_mark(in->masker, line))) {
         struct rw_line_wrapping w = read_line(in, line);
         if (join(in, time_ns > 0 ? time_ns : 0, &line, &w))
@@ -242,5 +243,10 @@ void rw_ingest_add_joined(struct rw_ingest *in, int64_t time_ns, struct rw_str l
     }
     if (in->masker)
         in->masker->are_marks_read = true;
+    const struct rw_ingest_mark mark = rw_ingest_mark(in);
+    const struct rw_str level = rw_ingest_names_level(in) ? rw_ingest_named_level(in) : RW_STR_NULL;
+    if (level.p)
+        rw_ingest_push_level(in, level);
     rw_ingest_add(in, time_ns, line);
+    rw_ingest_pop(in, mark);
 }

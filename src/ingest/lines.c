@@ -4,6 +4,7 @@
 #include "ingest/formats.h"
 #include "ingest/ignore.h"
 #include "ingest/join.h"
+#include "ingest/levels.h"
 #include "ingest/times.h"
 #include "line/auto.h"
 #include "line/json.h"
@@ -77,20 +78,27 @@ static int64_t follow_entry(struct rw_ingest *in, struct rw_str line,
 {
     const struct rw_ingest_mark mark = rw_ingest_mark(in);
     struct rw_line_entry *e = rw_line_entry_of(&in->entries, stream, in->fields.text);
-    bool has_time;
     push_label_fields(in);
-    const int64_t own_ns = rw_ingest_time_of(in, line, &has_time);
-    rw_line_entry_tell_time(e, own_ns / 1000000);
-    const enum rw_line_place place = rw_line_entry_next(e, &in->fields, w, has_time);
+    const struct rw_ingest_times t = rw_ingest_times_of(in, line, w);
+    rw_line_entry_tell_time(e, t.outer_ns / 1000000);
+    const enum rw_line_place place = rw_line_entry_next(e, &in->fields, w, t.has_time);
+    const struct rw_str named = rw_ingest_names_level(in) ? rw_ingest_named_level(in) : RW_STR_NULL;
     if (in->options.label_fields.n > 0 && (place != RW_LINE_GOES_ON || !stream))
         share_labels(in, mark, place != RW_LINE_GOES_ON);
+    if (named.p && place != RW_LINE_GOES_ON)
+        e->level = named;
     if (place == RW_LINE_BEGINS && in->fields.text && !w->text.p &&
         in->options.ignored_fields.n <= 0)
         in->text_level = e->level;
-    if (place != RW_LINE_BEGINS && e->level.p)
+    if ((named.p || place != RW_LINE_BEGINS) && e->level.p)
         rw_ingest_push_level(in, e->level);
-    if (place == RW_LINE_BEGINS ? has_time || !in->fields.text : has_time && w->text.p)
-        e->time_ns = own_ns;
+    /* A stack trace stays with its error, and does not get the time at which it was read. */
+    const bool keeps_inner = place == RW_LINE_GOES_ON && e->is_time_inner;
+    if (t.inner_ns || (place == RW_LINE_BEGINS ? t.has_time || !in->fields.text
+                                               : t.has_time && w->text.p && !keeps_inner)) {
+        e->time_ns = t.inner_ns ? t.inner_ns : t.outer_ns;
+        e->is_time_inner = t.inner_ns != 0;
+    }
     return e->time_ns;
 }
 
@@ -240,8 +248,8 @@ static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t openin
  */
 static bool add_line(struct rw_ingest *in, struct rw_str line)
 {
-    const bool may_peek =
-        in->options.label_fields.n <= 0 && in->n_held == 0 && !rw_ingest_follows_cuts(in);
+    const bool may_peek = in->options.label_fields.n <= 0 && in->n_held == 0 &&
+                          !rw_ingest_follows_cuts(in) && !rw_ingest_names_level(in);
     uint64_t opening = 0;
     const int64_t time_ns = may_peek ? rw_ingest_leading_time(in, line, &opening) : 0;
     if (!time_ns && rw_ingest_parse(in, line, &in->fields) == RW_OK)

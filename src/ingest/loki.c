@@ -61,7 +61,18 @@ static bool add_old_json_entry(struct rw_proto entry)
     return line.text.p != NULL;
 }
 
-static bool add_json_entry(const struct rw_proto *stream, const struct rw_json_value *entry)
+/* Telegraf has the label __name, and sends the time at which it read the line. */
+static bool is_of_telegraf(const struct rw_ingest *in)
+{
+    struct rw_slice rest = rw_slice(in->headers.p, in->headers.failed ? 0 : in->headers.n);
+    for (struct rw_record_header h; rest.n && rw_record_next_header(&rest, &h) == 1;)
+        if (rw_str_eq(h.key, RW_STR_LIT("__name")))
+            return true;
+    return false;
+}
+
+static bool add_json_entry(const struct rw_proto *stream, const struct rw_json_value *entry,
+                           bool of_telegraf)
 {
     struct rw_json_value time, line, metadata;
     int64_t ns;
@@ -77,7 +88,9 @@ static bool add_json_entry(const struct rw_proto *stream, const struct rw_json_v
     if (rw_json_next_element(&parts, &metadata) == RW_OK && metadata.kind != RW_JSON_NULL &&
         !rw_str_is(metadata.text, "[]")) /* PHP's empty map */
         push_members(stream, &metadata, rw_ingest_push_metadata);
-    rw_ingest_add_joined(stream->in, ns, rw_ingest_json_text(&line, &stream->in->value));
+    const struct rw_str text = rw_ingest_json_text(&line, &stream->in->value);
+    rw_ingest_add_joined(stream->in,
+                         of_telegraf ? rw_ingest_telegraf_time(stream->in, text, ns) : ns, text);
     return true;
 }
 
@@ -152,12 +165,13 @@ static void add_stream(struct rw_proto stream)
         break;
     }
     struct rw_ingest_mark mark = rw_ingest_mark(in);
+    const bool of_telegraf = stream.json && is_of_telegraf(in);
     while (rw_proto_next(&stream, names, &f)) {
         if (f.number != STREAM_ENTRIES)
             continue;
         if (!stream.json)
             add_binary_entry(rw_proto_enter(&stream, &f));
-        else if (!add_json_entry(&stream, &f.value))
+        else if (!add_json_entry(&stream, &f.value, of_telegraf))
             rw_ingest_fail(in, "\"values\" must look like [[\"<Unix nanoseconds>\", \"line\"]]");
         rw_ingest_pop(in, mark);
     }

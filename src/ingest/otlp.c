@@ -355,7 +355,9 @@ static void add_log(struct rw_proto log)
         else if (f.number == LOG_SPAN_ID)
             push_id(&log, "span_id", f);
     }
-    rw_ingest_add_joined(log.in, time_ns ? time_ns : observed_ns, text_of_any(body));
+    const struct rw_str line = text_of_any(body);
+    rw_ingest_add_joined(
+        log.in, time_ns ? time_ns : rw_ingest_stated_time(log.in, line, observed_ns), line);
 }
 
 static void add_each(struct rw_proto *m, const struct rw_proto_name *names, uint64_t number,

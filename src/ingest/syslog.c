@@ -80,7 +80,7 @@ static void add_message(struct rw_ingest *in, struct rw_str message, struct rw_s
     struct rw_buf masked = {0};
     message = parse_header(rw_ingest_mask_early(in, message, &masked), &in->fields);
     struct rw_ingest_mark mark = rw_ingest_mark(in);
-    int64_t time_ns = 0;
+    int64_t time_ns = rw_ingest_stated_time(in, message, 0);
     for (size_t i = 0; i < in->fields.n; i++) {
         struct rw_str name = in->fields.fields[i].name, value = in->fields.fields[i].value.text;
         if (rw_str_is(name, "message"))
@@ -95,7 +95,7 @@ static void add_message(struct rw_ingest *in, struct rw_str message, struct rw_s
             rw_ingest_push_label(in, name, value);
         else if (!rw_str_is(name, "time"))
             rw_ingest_push_metadata(in, name, value);
-        else if (!(time_ns = rw_ingest_time_ns(value))) /* RFC 3164 has no year and no zone */
+        else if (!time_ns && !(time_ns = rw_ingest_time_ns(value))) /* RFC 3164 has no zone */
             rw_ingest_push_metadata(in, RW_STR_LIT("original_time"), value);
     }
     rw_ingest_push_label(in, RW_STR_LIT("host"), sender);

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "base/assert.h"
 #include "ingest/formats.h"
 #include "line/head.h"
 #include "line/json.h"
@@ -268,7 +269,7 @@ int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document, uin
                : 0;
 }
 
-int64_t rw_ingest_time_of(struct rw_ingest *in, struct rw_str line, bool *ret_has_time)
+static int64_t outer_time(struct rw_ingest *in, struct rw_str line, bool *ret_has_time)
 {
     struct found f;
     *ret_has_time = find_time(in, &in->fields, line, &f);
@@ -281,4 +282,109 @@ int64_t rw_ingest_time_of(struct rw_ingest *in, struct rw_str line, bool *ret_ha
     const int64_t ns = in->fields.text && !is_named ? time_in_column(in, line) : 0;
     *ret_has_time = ns > 0;
     return ns;
+}
+
+/* ---- wrapped lines ----
+ *
+ * A shipper stamps a line when it reads it, which for a backlog is hours late. So the program's own
+ * time wins if it is certain: it has a zone or is a Unix time, and does not lie in the future.
+ * A container runtime and the journal stamp a line when it is written, and more finely than most
+ * programs. Their time stays while the program's agrees with it.
+ */
+
+/* The fields in which Telegraf's parsers grok and value leave a line. */
+static const char *const telegraf_fields[] = {"message", "value"};
+
+static int64_t certain_ns(const struct rw_ingest *in, const struct rw_line_time *t)
+{
+    const int64_t now_ms = in->options.rules.now_ms;
+    const bool has_zone = t->zone == RW_LINE_OFFSET && t->order != RW_LINE_UNCLEAR_ORDER;
+    const int64_t s = t->unix_ns ? t->unix_ns / NS_PER_S
+                      : has_zone ? rw_line_clock_s(t, now_ms) - t->offset_s
+                                 : 0;
+    if (s <= 0 || s > now_ms / 1000 + LIVE_S)
+        return 0;
+    return t->unix_ns ? t->unix_ns : s * NS_PER_S + t->ns;
+}
+
+static int64_t inner_time(struct rw_ingest *in, struct rw_line_record *r,
+                          const struct rw_line_wrapping *w, int64_t outer_ns, size_t depth);
+
+static int64_t stated_time(struct rw_ingest *in, struct rw_str line, size_t depth)
+{
+    if (depth == RW_COUNT(in->wrapped) || line.n <= 0)
+        return 0;
+    struct rw_line_record *r = &in->wrapped[depth];
+    struct found f;
+    if (rw_line_parse(RW_LINE_AUTO, NULL, line, r, NULL) != RW_OK) {
+        in->batches.failed = true;
+        return 0;
+    }
+    const int64_t outer_ns = find_time(in, r, line, &f) ? certain_ns(in, &f.time) : 0;
+    const struct rw_line_wrapping w = rw_line_unwrap(r);
+    const int64_t inner_ns = inner_time(in, r, &w, outer_ns, depth + 1);
+    return inner_ns ? inner_ns : outer_ns;
+}
+
+/* Of a document from its Elasticsearch output. Null: it is none. */
+static struct rw_str line_of_telegraf(struct rw_line_record *r)
+{
+    struct rw_str name = RW_STR_NULL;
+    struct rw_line_value line;
+    for (size_t i = 0; r->form == RW_LINE_JSON && i < r->n; i++)
+        if (rw_str_eq(r->fields[i].name, RW_STR_LIT("measurement_name")))
+            name = r->fields[i].value.text;
+    for (const struct rw_line_field *f = r->fields; name.p && f < r->fields + r->n; f++)
+        for (size_t i = 0; i < RW_COUNT(telegraf_fields); i++)
+            if (f->value.kind == RW_LINE_NESTED && rw_str_eq(f->name, name) &&
+                rw_line_json_member(f->value.text, rw_str(telegraf_fields[i]), &r->arena, &line) &&
+                line.kind == RW_LINE_STRING)
+                return line.text;
+    return RW_STR_NULL;
+}
+
+static int64_t inner_time(struct rw_ingest *in, struct rw_line_record *r,
+                          const struct rw_line_wrapping *w, int64_t outer_ns, size_t depth)
+{
+    const int64_t stated_ns = stated_time(in, w->text.p ? w->text : line_of_telegraf(r), depth);
+    const int64_t prefix_ns = w->prefix.time.p && !r->text ? rw_ingest_time_ns(w->prefix.time) : 0;
+    if (!stated_ns)
+        return prefix_ns;
+    const bool is_of_runtime =
+        w->prefix.time.p || rw_line_is_of_journal(w) || rw_line_output(r, w).p;
+    const int64_t written_ns = prefix_ns ? prefix_ns : outer_ns;
+    return is_of_runtime && llabs(written_ns - stated_ns) < LIVE_S * NS_PER_S ? prefix_ns
+                                                                              : stated_ns;
+}
+
+struct rw_ingest_times rw_ingest_times_of(struct rw_ingest *in, struct rw_str line,
+                                          const struct rw_line_wrapping *w)
+{
+    struct rw_ingest_times t = {0};
+    t.outer_ns = outer_time(in, line, &t.has_time);
+    if (in->options.time_field.n <= 0)
+        t.inner_ns = inner_time(in, &in->fields, w, t.outer_ns, 0);
+    return t;
+}
+
+int64_t rw_ingest_stated_time(struct rw_ingest *in, struct rw_str line, int64_t read_ns)
+{
+    const int64_t ns = stated_time(in, line, 0);
+    return ns ? ns : read_ns;
+}
+
+/* It writes name="value" without escapes, so a value may reach up to the last quote. */
+int64_t rw_ingest_telegraf_time(struct rw_ingest *in, struct rw_str pairs, int64_t read_ns)
+{
+    const char *end = pairs.n > 0 ? memrchr(pairs.p, '"', (size_t)pairs.n) : NULL;
+    for (const char *p = pairs.p; end && p < end; p++) {
+        if (p > pairs.p && (p[-1] != ' ' || p - pairs.p < 2 || p[-2] != '"'))
+            continue;
+        for (size_t i = 0; i < RW_COUNT(telegraf_fields); i++) {
+            struct rw_str rest = rw_text_between(p, end);
+            if (rw_text_skip(&rest, telegraf_fields[i]) && rw_text_skip(&rest, "=\""))
+                return rw_ingest_stated_time(in, rest, read_ns);
+        }
+    }
+    return read_ns;
 }

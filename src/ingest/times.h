@@ -13,8 +13,20 @@ int64_t rw_ingest_unix_ns(int64_t number);
 int64_t rw_ingest_zoneless_clock_s(const struct rw_ingest *in, struct rw_str line, int64_t near_s);
 
 /* Of JSON that begins with its time, as most does, and opens like in->plain_opening. 0: ask
- * rw_ingest_time_of(). */
+ * rw_ingest_times_of(). */
 int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document, uint64_t *ret_opening);
-/* Of the line that is parsed into in->fields. If it has a time that can not be used,
- * in->why_untimed says why. */
-int64_t rw_ingest_time_of(struct rw_ingest *in, struct rw_str line, bool *ret_has_time);
+
+struct rw_ingest_times {
+    bool has_time;    /* the line has one; if it can not be used, in->why_untimed says why */
+    int64_t outer_ns; /* the first one that is found, which may be a wrapper's */
+    int64_t inner_ns; /* that of a wrapped line, if it wins; else 0 */
+};
+
+/* Of the line that is parsed into in->fields and unwrapped into w. */
+struct rw_ingest_times rw_ingest_times_of(struct rw_ingest *in, struct rw_str line,
+                                          const struct rw_line_wrapping *w);
+/* For a line that a protocol carries beside the time at which it was read: the line's own time if
+ * that has a zone, and else `read_ns`. */
+int64_t rw_ingest_stated_time(struct rw_ingest *in, struct rw_str line, int64_t read_ns);
+/* The same for the pairs that Telegraf sends as a line of Loki. */
+int64_t rw_ingest_telegraf_time(struct rw_ingest *in, struct rw_str pairs, int64_t read_ns);

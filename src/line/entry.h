@@ -14,7 +14,9 @@ struct rw_line_entry {
     enum { RW_LINE_NO_QUERY, RW_LINE_QUERY_TIME, RW_LINE_IN_QUERY } query; /* of MySQL's slow log */
     struct rw_str level; /* a name that lasts; null: it has none */
     int64_t last_ms;
-    int64_t time_ns; /* for the caller; it is kept from entry to entry */
+    /* For the caller; they are kept from entry to entry. */
+    int64_t time_ns;
+    bool is_time_inner; /* the program wrote it, and not a wrapper */
 };
 
 enum { RW_LINE_STREAMS_MAX = 128 };

@@ -3,6 +3,7 @@
  * aliases: parsers keep names as they are.
  */
 #include <limits.h>
+#include "base/assert.h"
 #include "base/text.h"
 #include "line/nested.h"
 #include "line/json.h"
@@ -20,18 +21,21 @@ static const struct rw_str level_names[] = {
     N("level"), N("severity"), N("lvl"), N("levelname"), N("level_name"), N("loglevel"),
     N("log_level"), N("@l"), N("@level"), N("severitytext"), N("severity_text"), N("log.level"),
     N("PRIORITY"), N("levelno"), N("level_number"), N("level_value"), N("severitynumber"),
-    N("severity_number"), N("error_severity"), N("syslog_severity"), N("leveldisplayname"), {0}};
+    N("severity_number"), N("error_severity"), N("syslog_severity"), N("leveldisplayname"),
+    N("record.level.name"), {0}};
 /* Not "severity": beside a level it may be that of an alert. */
 static const struct rw_str spelled_level_names[] = {
     N("levelname"), N("level_name"), N("leveldisplayname"), {0}};
 static const struct rw_str time_names[] = {
     N("time"), N("ts"), N("timestamp"), N("@timestamp"), N("date"), N("@t"), N("datetime"),
     N("asctime"), N("__REALTIME_TIMESTAMP"), N("time_iso8601"), N("timeunixnano"), N("eventtime"),
-    N("time_local"), N("_time"), N("timemillis"), N("t.$date"), N("t"), N("timereported"), {0}};
+    N("time_local"), N("_time"), N("timemillis"), N("t.$date"), N("t"), N("timereported"),
+    N("record.time.timestamp"), {0}};
 static const struct rw_str message_names[] = {
     N("_msg"), N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"),
     N("log"),
-    N("renderedmessage"), N("textpayload"), N("fields.message"), N("body"), {0}};
+    N("renderedmessage"), N("textpayload"), N("fields.message"), N("body"),
+    N("record.message"), {0}};
 /* clang-format on */
 
 /* The fields of the line, or those of the line in it. */
@@ -196,15 +200,41 @@ static struct rw_str before_fields(struct rw_str text)
     return (struct rw_str){text.p, n};
 }
 
+/* A digit is a level only if the other fields show whose format the line has. */
+static bool find_level_by_format(const struct part *in, struct rw_line_field *ret)
+{
+    static const struct {
+        struct rw_str level, signs[2], scale;
+    } formats[] = {
+        {N("level"), {N("reqId"), N("app")}, N("nextcloud")},
+        {N("level"), {N("short_message"), N("short_message")}, N("syslog")}, /* GELF */
+        {N("level"), {N("facility"), N("facility")}, N("syslog")},
+        {N("severity"), {N("facility"), N("facility")}, N("syslog")},
+    };
+    struct rw_line_field f, sign;
+    for (size_t i = 0; i < RW_COUNT(formats); i++) {
+        if (!find_in_part(in, formats[i].level, &f) || f.value.text.n != 1 ||
+            !find_in_part(in, formats[i].signs[0], &sign) ||
+            !find_in_part(in, formats[i].signs[1], &sign))
+            continue;
+        const int rank = rw_line_level_on(rw_line_scale_named(formats[i].scale), f.value.text);
+        return as_field(f.name, rw_str(rw_line_level_name(rank)), ret);
+    }
+    return false;
+}
+
 static bool find_level_in(const struct part *in, struct rw_line_field *ret)
 {
     struct rw_line_field spelled = {0};
     if (!find_in(in, RW_STR_LIT("level"), ret))
-        return false;
+        return find_level_by_format(in, ret);
     const struct rw_str text = ret->value.text;
-    if (text.n > 0 && text.p[0] <= '9' && find_usual(in, spelled_level_names, &spelled) &&
-        rw_line_level(spelled.value.text) >= 0)
+    if (text.n <= 0 || text.p[0] > '9')
+        return true;
+    if (find_usual(in, spelled_level_names, &spelled) && rw_line_level(spelled.value.text) >= 0)
         *ret = spelled;
+    else if (rw_line_level_in(ret->name, text) < 0)
+        find_level_by_format(in, ret);
     return true;
 }
 

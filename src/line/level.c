@@ -1,7 +1,8 @@
 /*
  * Levels by the names and numbers that loggers write. Names mean the same everywhere; numbers do
  * not, so it is the field that says whose scale it is: 30 is a warning in Python's levelno, and
- * information in pino's level.
+ * information in pino's level. A single digit in a field of a common name says nothing: 0 is the
+ * worst in syslog, and debug in Nextcloud.
  */
 #include "line/level.h"
 
@@ -42,46 +43,45 @@ static const struct name names[] = {
     NAME("log", 2), NAME("note", 3)};
 /* clang-format on */
 
-/* From this number on it is this rank. */
-struct step {
-    int from;
-    int8_t rank;
-};
+/* clang-format off */
+#define SCALE(...)                                                                                 \
+    {sizeof((struct rw_line_step[]){__VA_ARGS__}) / sizeof(struct rw_line_step), {__VA_ARGS__}}
 
-/*
- * By their size: syslog's severities (GELF, PRIORITY of the journal), where 0 is the worst; pino
- * and bunyan from 10 on; Monolog from 100 on; java.util.logging from 700 on; log4j and logback from
- * 5000 on.
- */
-static const struct step usual[] = {
-    {0, 8},    {1, 7},     {2, 6},     {3, 5},     {4, 4},     {5, 3},     {6, 2},
-    {7, 1},    {8, -1},    {10, 0},    {20, 1},    {30, 2},    {40, 4},    {50, 5},
-    {60, 8},   {100, 1},   {200, 2},   {250, 3},   {300, 4},   {400, 5},   {500, 6},
-    {550, 7},  {600, 8},   {700, 1},   {800, 2},   {900, 4},   {1000, 5},  {1001, -1},
-    {5000, 0}, {10000, 1}, {20000, 2}, {30000, 4}, {40000, 5}, {50000, 8}, {50001, -1}};
-static const struct step python[] = {{0, 0}, {10, 1}, {20, 2}, {25, 3}, {30, 4}, {40, 5}, {50, 6}};
-static const struct step opentelemetry[] = {{0, -1}, {1, 0},  {5, 1},  {9, 2},
-                                            {13, 4}, {17, 5}, {21, 8}, {25, -1}};
+static const struct rw_line_scale
+    of_syslog = SCALE({0, 8}, {1, 7}, {2, 6}, {3, 5}, {4, 4}, {5, 3}, {6, 2}, {7, 1}, {8, -1}),
+    of_nextcloud = SCALE({0, 1}, {1, 2}, {2, 4}, {3, 5}, {4, 8}, {5, -1}),
+    of_dotnet = SCALE({0, 0}, {1, 1}, {2, 2}, {3, 4}, {4, 5}, {5, 6}, {6, -1}),
+    of_otel = SCALE({1, 0}, {5, 1}, {9, 2}, {13, 4}, {17, 5}, {21, 8}, {25, -1}),
+    of_python = SCALE({0, 0}, {10, 1}, {20, 2}, {25, 3}, {30, 4}, {40, 5}, {50, 6}),
+    of_pino = SCALE({10, 0}, {20, 1}, {30, 2}, {40, 4}, {50, 5}, {60, 8}, {100, -1}),
+    /* From 100 on, a number's size tells the scale: Monolog; java.util.logging from 700 on; log4j
+     * and logback from 5000 on. */
+    by_size = SCALE({100, 1}, {200, 2}, {250, 3}, {300, 4}, {400, 5}, {500, 6}, {550, 7}, {600, 8},
+                    {700, 1}, {800, 2}, {900, 4}, {1000, 5}, {1001, -1}, {5000, 0}, {10000, 1},
+                    {20000, 2}, {30000, 4}, {40000, 5}, {50000, 8}, {50001, -1});
+/* clang-format on */
 
-static int step_of(const struct step *s, size_t n, int number)
+static int step_of(const struct rw_line_scale *scale, int number)
 {
     int rank = -1;
-    for (size_t i = 0; i < n && s[i].from <= number; i++)
-        rank = s[i].rank;
+    for (size_t i = 0; i < scale->n && scale->steps[i].from <= number; i++)
+        rank = scale->steps[i].rank;
     return rank;
 }
 
-static int number_of(struct rw_str text)
+static bool read_number(struct rw_str text, int *ret_number)
 {
+    const int32_t sign = text.n > 0 && text.p[0] == '-';
     int v = 0;
-    if (text.n < 1 || text.n > 6)
-        return -1;
-    for (int32_t i = 0; i < text.n; i++) {
-        if (text.p[i] < '0' || text.p[i] > '9')
-            return -1;
+    if (text.n < 1 + sign || text.n > 6)
+        return false;
+    for (int32_t i = sign; i < text.n; i++) {
+        if (!rw_text_is_digit(text.p[i]))
+            return false;
         v = v * 10 + (text.p[i] - '0');
     }
-    return v;
+    *ret_number = sign ? -v : v;
+    return true;
 }
 
 static bool is_name(struct rw_str text, const struct name *name)
@@ -131,16 +131,59 @@ int rw_line_level(struct rw_str text)
     return -1;
 }
 
+static bool ends_with(struct rw_str text, const char *end)
+{
+    const size_t n = strlen(end);
+    return (size_t)text.n >= n && strncasecmp(text.p + text.n - n, end, n) == 0;
+}
+
 int rw_line_level_in(struct rw_str field, struct rw_str text)
 {
-    int number = number_of(text);
-    if (number < 0)
+    int number;
+    if (!read_number(text, &number))
         return rw_line_level(text);
     if (rw_str_is(field, "levelno") || rw_str_is(field, "level_number"))
-        return step_of(python, sizeof(python) / sizeof(python[0]), number);
-    if (field.n > 6 && strncasecmp(field.p + field.n - 6, "number", 6) == 0)
-        return step_of(opentelemetry, sizeof(opentelemetry) / sizeof(opentelemetry[0]), number);
-    return step_of(usual, sizeof(usual) / sizeof(usual[0]), number);
+        return step_of(&of_python, number);
+    if (field.n > 6 && ends_with(field, "number"))
+        return step_of(&of_otel, number);
+    if (rw_str_is(field, "PRIORITY") || rw_str_is(field, "syslog_severity"))
+        return step_of(&of_syslog, number);
+    return step_of(number < 100 ? &of_pino : &by_size, number);
+}
+
+int rw_line_level_on(const struct rw_line_scale *scale, struct rw_str text)
+{
+    int number;
+    return read_number(text, &number) ? step_of(scale, number) : rw_line_level(text);
+}
+
+const struct rw_line_scale *rw_line_scale_named(struct rw_str name)
+{
+    static const struct {
+        const char *name;
+        const struct rw_line_scale *scale;
+    } scales[] = {{"syslog", &of_syslog}, {"nextcloud", &of_nextcloud}, {"dotnet", &of_dotnet},
+                  {"otel", &of_otel},     {"python", &of_python},       {"pino", &of_pino}};
+    for (size_t i = 0; i < sizeof(scales) / sizeof(scales[0]); i++)
+        if (rw_str_is(name, scales[i].name))
+            return scales[i].scale;
+    return NULL;
+}
+
+bool rw_line_scale_read(struct rw_str text, struct rw_line_scale *ret_scale)
+{
+    const struct rw_line_scale *named = rw_line_scale_named(text);
+    struct rw_line_scale scale = {0};
+    while (!named && text.n > 0) {
+        struct rw_str step = rw_text_cut(&text, ',');
+        int from;
+        if (scale.n == RW_LINE_STEPS_MAX || !read_number(rw_text_cut(&step, ':'), &from) ||
+            rw_line_level(step) < 0 || (scale.n > 0 && from <= scale.steps[scale.n - 1].from))
+            return false;
+        scale.steps[scale.n++] = (struct rw_line_step){from, rw_line_level(step)};
+    }
+    *ret_scale = named ? *named : scale;
+    return true;
 }
 
 const char *rw_line_level_name(int rank)

@@ -718,12 +718,32 @@ static struct rw_str computed(struct rw_search_record *r, struct rw_str name)
 
 static bool is_hidden(struct rw_search_record *r, const struct rw_search_field *f)
 {
-    if (f->origin == RW_SEARCH_METADATA)
-        return IS(f->name, "topic");
-    if (f->name.n > 0 && f->name.p[0] == '_')
+    const bool is_header = f->origin == RW_SEARCH_METADATA;
+    if (is_header && f->value.n <= 0)
+        return false;
+    if (!is_header && f->name.n > 0 && f->name.p[0] == '_')
         return !IS(f->name, "_msg") && !rw_search_field_is_stored(f->name);
     const struct rw_str own = find_field(r, r->n_headers, f->name);
     return IS(f->name, "topic") || (own.p && !rw_str_eq(own, f->value));
+}
+
+/* OTLP's resource, scope and record, and the line, may each have a value for one name. Metadata
+ * takes the suffix as often as it needs to be found. */
+static void add_extracted(struct rw_search_record *r, struct rw_search_field f)
+{
+    enum { SUFFIXES_MAX = 3 };
+    for (int i = 0; i < SUFFIXES_MAX; i++) {
+        f.name = rw_str(rw_arena_printf(&r->arena, "%.*s" HIDDEN_SUFFIX, f.name.n, f.name.p));
+        r->failed |= !f.name.p;
+        if (!f.name.p)
+            return;
+        const struct rw_str other =
+            f.origin == RW_SEARCH_METADATA ? find_field(r, r->fields.n, f.name) : RW_STR_NULL;
+        if (!other.p)
+            append(r, &r->fields, f.name, f.value, f.origin);
+        if (!other.p || rw_str_eq(other, f.value))
+            return;
+    }
 }
 
 /* The "topic" of a line or of its metadata is topic_extracted, as in Loki. */
@@ -736,12 +756,8 @@ static void add_hidden(struct rw_search_record *r)
     const size_t n = r->fields.n - r->n_labels, n_metadata = r->n_headers - r->n_labels;
     for (size_t i = 0; i < n; i++) { /* the line's fields come first, and so win */
         const struct rw_search_field f = r->fields.at[r->n_labels + (n_metadata + i) % n];
-        if (!is_hidden(r, &f))
-            continue;
-        const char *name = rw_arena_printf(&r->arena, "%.*s" HIDDEN_SUFFIX, f.name.n, f.name.p);
-        r->failed |= !name;
-        if (name)
-            append(r, &r->fields, rw_str(name), f.value, f.origin);
+        if (is_hidden(r, &f))
+            add_extracted(r, f);
     }
 }
 

@@ -55,7 +55,8 @@ static void answer_pipeline(struct rw_http_call *call)
         rw_http_fail(call, 400, RW_INGEST_NO_PIPELINES);
 }
 
-/* Clients go on with the address in the answer, so it is the one that they have used. */
+/* Clients go on with the address in the answer, so it is the one that they have used. Filebeat
+ * sends nothing while a node lacks a processor that one of its modules needs. */
 static void answer_nodes(struct rw_http_call *call)
 {
     const char *host = call->req->host, *colon = strrchr(host, ':');
@@ -63,6 +64,7 @@ static void answer_nodes(struct rw_http_call *call)
     rw_buf_add_str(&out,
                    "{\"cluster_name\":\"rollway\",\"nodes\":{\"rollway\":{\"name\":\"rollway\","
                    "\"version\":\"8.9.0\",\"roles\":[\"data\",\"ingest\"],\"attributes\":{},"
+                   "\"ingest\":{\"processors\":[{\"type\":\"geoip\"},{\"type\":\"user_agent\"}]},"
                    "\"http\":{\"publish_address\":\"");
     rw_json_escape(&out, host, strlen(host));
     rw_buf_printf(&out, "%s\"}}}}", colon && !strchr(colon, ']') ? "" : ":80");

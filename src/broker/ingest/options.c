@@ -69,6 +69,7 @@ bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options 
                                   .time_zone = rw_http_param(call, "_time_zone"),
                                   .zone_files = rw_search_zone_files(call->shard->env)};
     o.time_field = read_list(call, "_time_field", r->vl_time_field, &problem);
+    o.level_field = read_list(call, "_level_field", "", &problem);
     *ret_message_fields = read_list(call, "_msg_field", r->vl_msg_field, &problem);
     o.label_fields = read_list(call, "_stream_fields", r->vl_stream_fields, &problem);
     o.extra_labels = read_list(call, "extra_fields", r->vl_extra_fields, &problem);
@@ -77,6 +78,8 @@ bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options 
         rw_http_fail(call, 400, "%s", problem);
     else if (spread.n > 0 && !rw_spread_parse(spread, &o.spread))
         rw_http_fail(call, 400, "%s is " RW_SPREAD_WORDS, problem = "spread");
+    else if (!rw_line_scale_read(rw_http_param(call, "_level_scale"), &o.level_scale))
+        rw_http_fail(call, 400, "%s is " RW_LINE_SCALE_WORDS, problem = "_level_scale");
     else if (o.time_format && (problem = rw_line_time_format_problem(o.time_format)))
         rw_http_fail(call, 400, "_time_format: %s; in a URL, %% is written %%25", problem);
     else

@@ -174,7 +174,8 @@ static int show_status(struct rw_cli *cli, const struct rw_collect_options *o)
 {
     static const char *const others[] = {"journal",     "exclude",     "label",     "exit",
                                          "metrics",     "spool-size",  "time-zone", "time-field",
-                                         "time-format", "compression", "text"};
+                                         "time-format", "compression", "text",      "level-field",
+                                         "level-scale"};
     struct rw_collector *c;
     bool has_other = rw_cli_operand_count(cli) > 0;
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
@@ -221,6 +222,8 @@ static int run_collect(struct rw_cli *cli)
     struct rw_collect_options o = {.time_field = rw_cli_string(cli, "time-field", ""),
                                    .time_format = rw_cli_string(cli, "time-format", NULL),
                                    .time_zone = rw_cli_string(cli, "time-zone", ""),
+                                   .level_field = rw_cli_string(cli, "level-field", ""),
+                                   .level_scale = rw_cli_string(cli, "level-scale", ""),
                                    .exits = rw_cli_has(cli, "exit"),
                                    .only_looks = rw_cli_has(cli, "status"),
                                    .err = &err,
@@ -261,6 +264,9 @@ static const struct rw_option options[] = {
      NULL},
     {"time-field", 0, RW_OPT_STRING, "FIELD", "the field that contains a line's timestamp", NULL},
     {"time-format", 0, RW_OPT_STRING, "FORMAT", "timestamp format, e.g. '%d/%m/%Y %H:%M:%S'", NULL},
+    {"level-field", 0, RW_OPT_STRING, "FIELD", "the field that contains a line's level", NULL},
+    {"level-scale", 0, RW_OPT_STRING, "SCALE",
+     "what numeric levels mean, e.g. syslog, python or 0:debug,1:info,2:warn", NULL},
     {"compression", 'z', RW_OPT_STRING, "CODEC", "none, gzip, snappy, lz4 or zstd (default zstd)",
      "none|gzip|snappy|lz4|zstd"},
     {"metrics", 0, RW_OPT_STRING, "HOST:PORT",

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "cli/commands.h"
 #include "cli/pipe/pipe.h"
+#include "line/level.h"
 #include "line/time.h"
 #include "os/os.h"
 #include "os/task.h"
@@ -77,6 +78,11 @@ static bool has_time_option(const struct rw_pipe *p)
            rw_cli_has(p->cli, "time-zone");
 }
 
+static bool has_level_option(const struct rw_pipe *p)
+{
+    return rw_cli_has(p->cli, "level-field") || rw_cli_has(p->cli, "level-scale");
+}
+
 static bool imports(const struct rw_pipe *p)
 {
     return p->parses && p->topic && strcmp(p->from, "-") == 0;
@@ -90,6 +96,17 @@ static int check_time_options(struct rw_pipe *p)
         return rw_cli_usage(p->cli,
                             "--time-... options apply only when piping standard input to a topic");
     return problem ? rw_cli_usage(p->cli, "--time-format: %s", problem) : RW_EXIT_OK;
+}
+
+static int check_level_options(struct rw_pipe *p)
+{
+    struct rw_line_scale scale;
+    if (has_level_option(p) && !imports(p))
+        return rw_cli_usage(p->cli,
+                            "--level-... options apply only when piping standard input to a topic");
+    return rw_line_scale_read(rw_str(rw_cli_string(p->cli, "level-scale", "")), &scale)
+               ? RW_EXIT_OK
+               : rw_cli_usage(p->cli, "--level-scale is " RW_LINE_SCALE_WORDS);
 }
 
 static int take_options(struct rw_pipe *p)
@@ -117,12 +134,14 @@ static int take_options(struct rw_pipe *p)
     if (rc != RW_EXIT_OK)
         return rc;
     p->parses = rw_cli_has(p->cli, "parse") || where || p->format != RW_PIPE_AS_RAW ||
-                p->key_field || has_time_option(p);
+                p->key_field || has_time_option(p) || has_level_option(p);
     /* Blank lines before the first one: text for who wants all that there is. */
     p->in_text = !where && (p->format == RW_PIPE_AS_RAW || p->format == RW_PIPE_AS_TEXT);
     if (where && rw_pipe_filter_new(rw_str(where), &p->filter, &err) != RW_OK)
         return rw_cli_usage(p->cli, "--where: %s", err.text);
     rc = check_time_options(p);
+    if (rc == RW_EXIT_OK)
+        rc = check_level_options(p);
     return rc != RW_EXIT_OK ? rc : take_parser(p);
 }
 
@@ -272,6 +291,9 @@ static const struct rw_option options[] = {
      "time zone for timestamps without one, e.g. Europe/Berlin or +02:00", NULL},
     {"time-field", 0, RW_OPT_STRING, "FIELD", "the field that contains a line's timestamp", NULL},
     {"time-format", 0, RW_OPT_STRING, "FORMAT", "timestamp format, e.g. '%d/%m/%Y %H:%M:%S'", NULL},
+    {"level-field", 0, RW_OPT_STRING, "FIELD", "the field that contains a line's level", NULL},
+    {"level-scale", 0, RW_OPT_STRING, "SCALE",
+     "what numeric levels mean, e.g. syslog, python or 0:debug,1:info,2:warn", NULL},
     {"where", 'w', RW_OPT_STRING, "EXPRESSION", "only lines that match this expression: see --help",
      NULL},
     {"format", 'f', RW_OPT_STRING, "FORMAT",

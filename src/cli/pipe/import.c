@@ -111,11 +111,14 @@ int rw_pipe_import_open(struct rw_pipe *p)
                                   .time_format = rw_cli_string(p->cli, "time-format", NULL),
                                   .time_zone = rw_str(rw_cli_string(p->cli, "time-zone", "")),
                                   .zone_files = rw_search_zone_files(rw_os_env()),
+                                  .level_field = rw_str(rw_cli_string(p->cli, "level-field", "")),
                                   .parser = p->parser,
                                   .pattern = p->pattern,
                                   .emit = pass_on,
                                   .emit_arg = p};
     struct rw_arena arena;
+    /* The options were checked before anything was opened. */
+    rw_line_scale_read(rw_str(rw_cli_string(p->cli, "level-scale", "")), &o.level_scale);
     rw_arena_init(&arena, 0);
     const int exit_code = ask_topic(p, &o, &arena);
     rw_arena_deinit(&arena);

@@ -12,6 +12,7 @@ struct rw_collect_err {
 /* The buffers, and all that is pointed to, are borrowed until the collector is closed. */
 struct rw_collect_options {
     const char *topic, *brokers, *time_field, *time_format, *time_zone;
+    const char *level_field, *level_scale;
     const char *journal_folder; /* NULL: the system's */
     char state[512];
     struct rw_buf patterns, text_patterns; /* the second in the form of exclusions */

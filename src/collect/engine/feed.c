@@ -118,15 +118,18 @@ size_t rw_collect_long_read(const struct rw_collector *c)
 
 int rw_collect_feed_open(struct rw_collector *c)
 {
-    const struct rw_ingest_options o = {.time_field = rw_str(c->o.time_field),
-                                        .time_format = c->o.time_format,
-                                        .time_zone = rw_str(c->o.time_zone),
-                                        .zone_files = rw_search_zone_files(rw_os_env()),
-                                        .emit = label_and_stage,
-                                        .emit_arg = c};
+    struct rw_ingest_options o = {.time_field = rw_str(c->o.time_field),
+                                  .time_format = c->o.time_format,
+                                  .time_zone = rw_str(c->o.time_zone),
+                                  .zone_files = rw_search_zone_files(rw_os_env()),
+                                  .level_field = rw_str(c->o.level_field),
+                                  .emit = label_and_stage,
+                                  .emit_arg = c};
     const char *problem = o.time_format ? rw_line_time_format_problem(o.time_format) : NULL;
     if (problem)
         return rw_collect_give_up(c, RW_E_INVAL, NULL, "--time-format: %s", problem);
+    if (!rw_line_scale_read(rw_str(c->o.level_scale), &o.level_scale))
+        return rw_collect_give_up(c, RW_E_INVAL, NULL, "--level-scale is " RW_LINE_SCALE_WORDS);
     if (rw_collect_lines_init(&c->lines, &o))
         return rw_collect_give_up(c, RW_E_INVAL, NULL, "--time-zone: %s",
                                   c->lines.reader.in.err.text);

@@ -11,7 +11,7 @@
 
 /* It is raised when fields or levels are read differently, or stored differently. A file of another
  * version is rebuilt. An object cannot be, and then serves only for times and words. */
-enum { RW_STRIPE_VERSION = 10 };
+enum { RW_STRIPE_VERSION = 11 };
 
 enum rw_section {
     RW_SECTION_GRANULES,
