@@ -225,7 +225,8 @@ def _() -> None:
         return sum(len(s["values"]) for s in answer["data"]["result"]), "warnings" in answer
 
     removed = [docker, filebeat, lambda line: documents([line], log_file_path="/app/cart.log"),
-               lambda line: filebeat(docker(line)), lambda line: filebeat(f"{READ} stdout F {line}"),
+               lambda line: filebeat(docker(line)),
+               lambda line: filebeat(f"{READ} stdout F {line}"),
                lambda line: json.dumps({"textPayload": line, "resource": {}})]
     kept = [lambda line: json.dumps({"__CURSOR": "c", "MESSAGE": line}),
             lambda line: f"{READ} web1 shop[7]: {line}", lambda line: f"[pod/web/app] {line}",

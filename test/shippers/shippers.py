@@ -1,13 +1,18 @@
 """Real shippers: shippers.py ROLLWAY UNPACKED [--all]. Run by script/shippers."""
 
+import datetime
 import glob
 import json
 import os
+import re
+import shutil
+import socket
 import subprocess
 
 from kit import (TOP, adopt, arguments, free_port, main, options, parse, same, scenario, until,
                  write_file)
 from kit.logs import Web
+from kit.process import text_of
 
 parser = arguments()
 parser.add_argument("--all", action="store_true", help="with the agents that are written in Go")
@@ -43,7 +48,8 @@ class Receiver(Web):
                 text = text.replace(name, str(value))
             return text
 
-        write_file(self.dir + "/input", "".join(form % line + "\n" for line in lines))
+        if lines is not None:
+            write_file(self.dir + "/input", "".join(form % line + "\n" for line in lines))
         os.chmod(write_file(self.dir + "/config", filled(config)), 0o600)
         libraries = ":".join(glob.glob(USR + "/lib/*") + glob.glob(USR + "/../lib/*"))
         return adopt(subprocess.Popen(map(filled, command), env={"LD_LIBRARY_PATH": libraries}))
@@ -121,6 +127,29 @@ def _():
         until(lambda: b.count("logs") == 2, "both lines")
         same(["warn", "error"], [r["level"] for r in b.records("logs")])
         same(0, b.sample("rollway_ingest_untimed"))
+
+
+@scenario("rsyslog: by its recipe, its restart during an outage and a long line lose nothing")
+def _() -> None:
+    row = re.search(r"(?m)^\| rsyslog \| `action\((.*?)\)` \| Set `(.*?)`",
+                    text_of(TOP + "/docs/logs/ingestion.md"))
+    assert row
+    action = " ".join(row.groups()).replace("HOST", "127.0.0.1").replace("5514", "SYSLOG_PORT")
+    command, config = rsyslog(action + ' action.resumeInterval="1"')
+    with Receiver() as b:
+        b.stop()
+        config += 'action(type="omfile" file="FOLDER/read")'
+        lines = [*LINES[:50], "x" * 1200000, *LINES[50:]]
+        daemon = b.start_daemon(command, config, lines)
+        until(lambda: os.path.exists(b.dir + "/read") and LINES[-1] in text_of(b.dir + "/read"),
+              "rsyslog has read the file")
+        daemon.terminate()
+        daemon.wait()
+        b.start()
+        b.start_daemon(command, config, None)
+        until(lambda: b.count("logs") >= len(lines), "all lines")
+        same(sorted(LINES), sorted(one.strip() for one in b.lines("logs") if "xxx" not in one))
+        same({socket.gethostname().split(".")[0]}, {r["labels"]["host"] for r in b.records("logs")})
 
 
 @scenario("syslog-ng: RFC 3164 over TCP", 'network("127.0.0.1" port(SYSLOG_PORT))', LINES)
@@ -202,7 +231,49 @@ def _(output, host, settings):
         b.run_daemon(command, json.dumps(config), LINES, AS_JSON)
 
 
+LONG_AGO = datetime.datetime.now(datetime.UTC).replace(microsecond=0) - datetime.timedelta(hours=3)
+ACCESS = f'10.0.0.1 - - [{LONG_AGO:%d/%b/%Y:%T %z}] "GET /%s HTTP/1.1" 502 5 "-" "curl/8"'
+
+
+def expect_backlog(b: Receiver, command: list[str], config: str) -> None:
+    b.start_daemon(command, config, list(range(100)), ACCESS)
+    until(lambda: b.count("logs") >= 100, "all lines")
+    same([LONG_AGO] * 100, [datetime.datetime.fromisoformat(r["fields"]["_time"])
+                            for r in b.search("* | fields _time")])
+
+
+@scenario("rsyslog: a backlog over syslog keeps its times",
+          FORWARD + 'protocol="tcp" template="RSYSLOG_SyslogProtocol23Format"')
+@scenario("rsyslog: a backlog of documents keeps its times",
+          'type="omelasticsearch" server="127.0.0.1" serverport="HTTP_PORT" uid="u" pwd="secret"')
+def _(action: str) -> None:
+    with Receiver() as b:
+        expect_backlog(b, *rsyslog(action))
+
+
+@agent_test("Filebeat: its module for nginx sends a backlog, which keeps its times")
+def _() -> None:
+    source = subprocess.check_output(["go", "list", "-C", TOP + "/test/shippers/filebeat", "-m",
+                                      "-f", "{{.Dir}}", "github.com/elastic/beats/v7"], text=True)
+    config = {
+        "filebeat.modules": [{"module": "nginx", "access": {"var.paths": ["FOLDER/input"]},
+                              "error": {"enabled": False}}],
+        "output.elasticsearch": {"hosts": [URL], "username": "u", "password": "secret"},
+        "logging.level": "error",
+    }
+    command = [UNPACKED + "/filebeat", "-e", "--path.home", "FOLDER/beat", "-c", "FOLDER/config"]
+    with Receiver() as b:
+        shutil.copytree(source.strip() + "/filebeat/module/nginx", b.dir + "/beat/module/nginx")
+        expect_backlog(b, command, json.dumps(config))
+        same(100, len(b.search("status:502")))
+
+
 LOGIN = {"username": "u", "password": "secret"}
+
+
+def telegraf_output(name: str, settings: dict[str, object]) -> str:
+    lines = "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
+    return f"[[outputs.{name}]]\n" + lines
 
 
 @agent_test("Telegraf: Loki push", "loki", {"domain": URL, **LOGIN})
@@ -225,10 +296,29 @@ def _(output, settings):
         grok_patterns = ["%{WORD:level:tag} %{INT:severity_code:int} %{GREEDYDATA:msg}"]
         tags = {appname = "shop", app = "shop"}
     """
-    config += "[[outputs.%s]]\n" % output
-    config += "".join("%s = %s\n" % (name, json.dumps(v)) for name, v in settings.items())
+    config += telegraf_output(output, settings)
     with Receiver("tail.msg" if output == "elasticsearch" else "_msg") as b:
         b.run_daemon([UNPACKED + "/telegraf", "FOLDER/config"], config, LINES, "warn 4 %s")
+
+
+@agent_test("Telegraf: a backlog by Loki push keeps its times", "loki", {"domain": URL})
+@agent_test("Telegraf: a backlog by _bulk keeps its times", "elasticsearch",
+            {"urls": [URL], "index_name": "t"})
+def _(output: str, settings: dict[str, object]) -> None:
+    config = """
+        [agent]
+        quiet = true
+        skip_processors_after_aggregators = true
+        flush_interval = "2s"
+        [[inputs.tail]]
+        files = ["FOLDER/input"]
+        initial_read_offset = "beginning"
+        data_format = "grok"
+        grok_patterns = ["%{GREEDYDATA:message}"]
+    """
+    with Receiver() as b:
+        expect_backlog(b, [UNPACKED + "/telegraf", "FOLDER/config"],
+                       config + telegraf_output(output, {**settings, **LOGIN}))
 
 
 @agent_test("OpenTelemetry Collector", {})
