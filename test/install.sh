@@ -268,6 +268,7 @@ echo '# mine' >"$config"
 DESTDIR=$work meson install -C "$build" --no-rebuild >"$work/install.log" 2>&1 || fail "meson install, again"
 [ "$(cat "$config")" = '# mine' ] || fail "the administrator's configuration file is overwritten"
 grep -q '^u rollway ' "$prefix/lib/sysusers.d/rollway.conf" || fail "no user for the service"
+! grep '^MemoryDenyWriteExecute' "${unit%/*}"/rollway*.service || fail "a unit disables PCRE2's JIT"
 if command -v systemd-analyze >/dev/null; then
     # Without the program at its place and the user on this machine.
     sed "s|^ExecStart=|ExecStart=$work|; /^User=/d; /^Group=/d" "$unit" >"$work/rollway.service"

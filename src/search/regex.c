@@ -70,6 +70,16 @@ static pcre2_code *compile_pattern(const struct rw_regex *r, uint32_t more_optio
     return code;
 }
 
+bool rw_regex_lacks_jit(void)
+{
+    int error;
+    size_t where;
+    pcre2_code *code = pcre2_compile((PCRE2_SPTR) "a+", 2, 0, &error, &where, NULL);
+    const bool lacks_jit = code && pcre2_jit_compile(code, PCRE2_JIT_COMPLETE) != 0;
+    pcre2_code_free(code);
+    return lacks_jit;
+}
+
 /* As in error.*full: when this fails, PCRE2's machine code skips the line's other "error"s. */
 static bool begins_with_text_and_gap(const char *pattern, size_t n)
 {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include "base/code.h"
 
@@ -19,6 +20,8 @@ enum rw_regex_at {
     RW_REGEX_WHOLE     /* from its start to its end; a dot takes line ends too */
 };
 
+/* PCRE2 was built without its JIT compiler, or the process may not have executable memory. */
+bool rw_regex_lacks_jit(void);
 /* n bytes of pattern. RW_E_INVAL: the words say why; RW_E_NOMEM. */
 RW_MUST int rw_regex_new(const char *pattern, size_t n, enum rw_regex_at at,
                          struct rw_regex **ret_regex, char ret_why[RW_REGEX_WHY]);

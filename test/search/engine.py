@@ -8,9 +8,10 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import time
 
-from kit import free_port, main, same, scenario
+from kit import Skip, free_port, main, same, scenario
 from kit.daemon import Daemon
 from kit.txn_requests import Producer
 from searching import (Refused, connect, count, patiently, restart, search, start, stripes,
@@ -225,6 +226,20 @@ def _():
         redis.kill()
         assert not is_cached()
         b.says("searches go on without it")
+
+
+@scenario("a broker that may not have executable memory says so, and still finds patterns")
+def _():
+    deny = "import ctypes, os, sys; ctypes.CDLL(None).prctl(65, 1, 0, 0, 0) and sys.exit(77); "
+    wrap = [sys.executable, "-c", deny + "os.execvp(sys.argv[1], sys.argv[1:])"]  # PR_SET_MDWE
+    if subprocess.run([*wrap, "true"]).returncode == 77:
+        raise Skip("this kernel cannot deny executable memory")
+    with start(wrap=wrap) as b:
+        b.says("JIT compiler is not available")
+        write(b, "logs", ["took 15 ms"])
+        same(1, len(search(b, '~"took [0-9]+"')[0]))
+    with start() as b:
+        assert "JIT" not in b.log()
 
 
 main()

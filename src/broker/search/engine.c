@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "config/memory.h"
 #include "broker/metrics/metrics.h"
+#include "search/regex.h"
 #include "search/result_store.h"
 
 #define IDLE_US (600 * INT64_C(1000000)) /* without a search, after which the cache is emptied */
@@ -45,6 +46,10 @@ struct rw_search_engine *rw_search_engine_new(struct rw_broker *b)
     e->cache =
         rw_cache_new(b->env, (size_t)rw_config_memory_share(b->config, RW_MEMORY_SEARCH_CACHE));
     e->store = new_store(b);
+    if (rw_regex_lacks_jit())
+        rw_diag(b->env->diag, RW_WARN, "search",
+                "PCRE2's JIT compiler is not available, so regular expressions take several times "
+                "the CPU time; allow executable memory (systemd: MemoryDenyWriteExecute=no)");
     if (e->cache && e->store)
         return e;
     rw_search_engine_free(e);
