@@ -189,6 +189,20 @@ test("a permalink has the same period and record later", async (page) => {
   ]);
 });
 
+test("context is the record's stream, in the topics of the query", async (page) => {
+  const line = (second, host, msg) =>
+    JSON.stringify({ time: new Date(Date.now() - 6e4 + second * 1e3), host, service: "pay", msg });
+  const own = [line(1, "a", "first"), line(3, "a", "wanted"), line(4, "a", "last")];
+  await broker.send("stream-a", [own[0], line(2, "b", "other host"), own[2]]);
+  await broker.send("stream-b", [own[1]]);
+  await broker.send("unnamed", [line(2, "a", "other topic")]);
+  await open(page, { q: "topic:stream-* wanted" });
+  await page.getByText("wanted", { exact: true }).last().click();
+  await button(page, "Context").click();
+  await page.locator(".context div").nth(2).waitFor();
+  assert.deepEqual(await page.locator(".context div").allTextContents(), own);
+});
+
 test("keyboard alone", async (page) => {
   const press = async (...keys) => {
     for (const key of keys) await page.keyboard.press(key);

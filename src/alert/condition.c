@@ -180,6 +180,8 @@ int rw_condition_check(struct rw_str expr, struct rw_err *ret_err)
     for (size_t i = 0; !rc && i < c.n_searches; i++) {
         struct rw_search_plan plan;
         struct rw_query *q = rw_condition_search(&c, i);
+        if (q)
+            rw_subqueries_assume_empty(q);
         rc = q ? rw_plan_init(&plan, q, NULL, &c.v.err)
                : rw_err_set(&c.v.err, RW_E_INVAL, "the query is too long");
         if (q)

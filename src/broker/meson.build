@@ -312,6 +312,8 @@ broker_lib = static_library('rw_broker',
   'search/spread.c',
   'search/leaders.c',
   'search/share.c',
+  'search/subqueries.c',
+  'search/context.c', 'search/window.c', 'search/rows.c',
 
   # gauges
   'gauges/replicas.c',
@@ -441,7 +443,6 @@ broker_lib = static_library('rw_broker',
 
   # query
   'query/params.c',
-  'query/rows.c',
   'query/output.c',
   'query/native.c',
   'query/loki.c',

@@ -3,6 +3,8 @@
  * object among the response's lines of JSON, and needs neither escaping nor parsing. A broker that
  * ignores the parameter sends the objects.
  *
+ * In the context of streams, the object {"type":"gap"} separates rows that are no neighbours.
+ *
  * A row is one cell with the line, or one cell for each field of the query. With details=1, the
  * cells of enum rw_detail come first, each with the text of the object's member. A cell is:
  *

@@ -1,4 +1,4 @@
-/* The texts lie behind the array that points to them. */
+/* The texts of a pattern lie behind the array that points to them. */
 #include "search/choices.h"
 
 #include <stdlib.h>
@@ -42,6 +42,28 @@ struct rw_choices *rw_choices_new(struct rw_str pattern)
             *to++ = pattern.p[i += pattern.p[i] == '\\'];
         c->texts[c->n++] = rw_text_between(from, to);
     }
+    qsort(c->texts, n, sizeof(*c->texts), by_bytes);
+    return c;
+}
+
+size_t rw_choices_count(struct rw_unpack texts)
+{
+    size_t n = 0;
+    for (; texts.n > 0; n++)
+        rw_unpack_text(&texts);
+    return n;
+}
+
+struct rw_choices *rw_choices_of_packed(struct rw_unpack texts)
+{
+    const size_t n = rw_choices_count(texts);
+    const size_t bytes = sizeof(struct rw_choices) + n * sizeof(struct rw_str);
+    struct rw_choices *c = rw_alloc(bytes);
+    if (!c)
+        return NULL;
+    *c = (struct rw_choices){n, bytes};
+    for (size_t i = 0; i < n; i++)
+        c->texts[i] = rw_unpack_text(&texts);
     qsort(c->texts, n, sizeof(*c->texts), by_bytes);
     return c;
 }

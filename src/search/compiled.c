@@ -3,21 +3,13 @@
 
 #include "base/units.h"
 #include "base/utf8.h"
+#include "search/choices.h"
 #include "search/key.h"
 #include "search/literals.h"
+#include "search/pack.h"
 
-/* NULL: no memory. */
-static struct rw_filter *copy_filter(struct rw_query *q, struct rw_filter *parent,
-                                     const struct rw_filter *f)
-{
-    struct rw_filter *copy = rw_query_add(q, parent, *f);
-    if (copy)
-        copy->child = NULL;
-    for (f = f->child; copy && f; f = f->next)
-        if (!copy_filter(q, copy, f))
-            return NULL;
-    return copy;
-}
+/* More values are in most granules, and cost more to look up than they save. */
+enum { LOOKED_UP_VALUES_MAX = 1000, LOOKED_UP_BYTES_MAX = 64 << 10 };
 
 /* 500 is a word of 500.0, but 1.5 is none of 1.50. */
 static enum rw_filter_edge right_edge(const struct rw_filter *f)
@@ -55,9 +47,32 @@ static bool add_forms_of_key(struct rw_query *q, struct rw_filter *parent, struc
     return !rw_key_is_text(key) || rw_query_add(q, any, text);
 }
 
+static bool add_required(struct rw_query *q, struct rw_filter *parent, const struct rw_filter *f);
+
+/* False: no memory. */
+static bool add_required_value(struct rw_query *q, struct rw_filter *parent,
+                               const struct rw_filter *f)
+{
+    const struct rw_unpack values = rw_unpack(rw_slice(f->text.p, (size_t)f->text.n));
+    const bool are_few =
+        f->text.n <= LOOKED_UP_BYTES_MAX && rw_choices_count(values) <= LOOKED_UP_VALUES_MAX;
+    struct rw_filter *any =
+        rw_query_add(q, parent, (struct rw_filter){.kind = are_few ? RW_FILTER_OR : RW_FILTER_AND});
+    for (struct rw_unpack in = values; any && are_few && in.n > 0;) {
+        const struct rw_filter equal = {RW_FILTER_TEXT, .field = f->field,
+                                        .text = rw_unpack_text(&in), .left = RW_EDGE_VALUE,
+                                        .right = RW_EDGE_VALUE};
+        if (!add_required(q, any, &equal))
+            return false;
+    }
+    return any;
+}
+
 /* False: no memory. */
 static bool add_required(struct rw_query *q, struct rw_filter *parent, const struct rw_filter *f)
 {
+    if (f->kind == RW_FILTER_IN)
+        return add_required_value(q, parent, f);
     /* A part of a character is neither folded nor split into words as the whole one is. */
     const bool is_literal = !rw_filter_is_operator(f) && f->text.n > 0 &&
                             rw_search_field_is_literal(f->field) &&
@@ -82,15 +97,41 @@ static bool add_required(struct rw_query *q, struct rw_filter *parent, const str
     return node;
 }
 
+/* Makes the filters on a line's fields true for every record. */
+static void drop_parsed(struct rw_filter *f)
+{
+    if (!rw_filter_is_operator(f) && f->field.n > 0 && !f->label && !rw_str_is(f->field, "_line") &&
+        !rw_str_is(f->field, "_key"))
+        *f = (struct rw_filter){RW_FILTER_AND, .next = f->next};
+    for (f = f->child; f; f = f->next)
+        drop_parsed(f);
+}
+
+/* False: no memory. */
+static bool find_required(struct rw_query *q, const struct rw_filter *f,
+                          const struct rw_filter **ret_required)
+{
+    struct rw_filter all = {.kind = RW_FILTER_AND};
+    if (!add_required(q, &all, f))
+        return false;
+    rw_filter_simplify(&all);
+    *ret_required = all.child;
+    return true;
+}
+
 static int compile(struct rw_compiled *c, const struct rw_filter *filter, struct rw_err *err)
 {
-    struct rw_filter required = {.kind = RW_FILTER_AND};
     *c = (struct rw_compiled){.memory = rw_query_new()};
-    if (!c->memory || !(filter = copy_filter(c->memory, NULL, filter)) ||
-        !add_required(c->memory, &required, filter))
+    struct rw_query *scratch = c->memory ? rw_query_new() : NULL;
+    struct rw_filter *unparsed = scratch ? rw_query_add_tree(scratch, NULL, filter) : NULL;
+    if (unparsed)
+        drop_parsed(unparsed);
+    const bool has_memory = unparsed && (filter = rw_query_add_tree(c->memory, NULL, filter)) &&
+                            find_required(c->memory, filter, &c->required) &&
+                            find_required(c->memory, unparsed, &c->required_unparsed);
+    rw_query_free(scratch);
+    if (!has_memory)
         return rw_err_set(err, RW_E_NOMEM, "out of memory");
-    rw_filter_simplify(&required);
-    c->required = required.child;
     c->prefilter = rw_prefilter_new(c->required, &c->memory->arena);
     return rw_matcher_new(filter, &c->matcher, err);
 }

@@ -10,6 +10,8 @@ struct rw_compiled {
     /* Texts that every match has: a tree of AND, OR and TEXT. NULL: none.
      * A TEXT with a field may be missing from a record whose key is a binary number. */
     const struct rw_filter *required;
+    /* Those of them that do not depend on how lines are parsed into fields. NULL: none. */
+    const struct rw_filter *required_unparsed;
     const struct rw_prefilter *prefilter; /* may be NULL */
     struct rw_matcher *matcher;           /* each thread uses a copy */
     struct rw_query *memory;

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/units.h"
 #include "line/runtime.h"
+#include "search/choices.h"
 #include "search/compare.h"
 #include "search/elements.h"
 #include "search/key.h"
@@ -15,9 +16,10 @@ struct rw_matcher {
     const struct rw_filter *filter;
     struct rw_matcher *child, *next; /* the cheapest operand first */
     int cost;
-    bool is_on_host;
+    bool is_on_host, is_copy;
     struct rw_needle needle, otherwise;
     struct rw_regex *regex;
+    struct rw_choices *values; /* a copy shares them */
     struct rw_bound bound;
 };
 
@@ -27,6 +29,8 @@ void rw_matcher_free(struct rw_matcher *m)
         struct rw_matcher *next = m->next;
         rw_matcher_free(m->child);
         rw_regex_free(m->regex);
+        if (!m->is_copy)
+            rw_free(m->values);
         rw_free(m);
         m = next;
     }
@@ -50,6 +54,13 @@ static int compile_leaf(struct rw_matcher *m, struct rw_err *err)
         if (rc)
             return rw_err_set(err, rc, "bad regular expression: %s of \"%.*s\"", why,
                               text.n < 200 ? text.n : 200, text.p);
+    } else if (f->kind == RW_FILTER_IN) {
+        if (!(m->values = rw_choices_of_packed(rw_unpack(rw_slice(text.p, (size_t)text.n)))))
+            return rw_err_set(err, RW_E_NOMEM, "out of memory");
+    } else if (f->kind == RW_FILTER_SUBQUERY) {
+        return rw_err_set(err, RW_E_INVAL,
+                          "a subquery cannot be used here: it works only in a search, before any "
+                          "extract or stats");
     } else if (f->kind == RW_FILTER_COMPARE && !rw_bound_parse(f, &m->bound)) {
         return rw_err_set(err, RW_E_INVAL, "not a %s: \"%.*s\"",
                           rw_search_field_is_level(f->field) ? "level" : "number", text.n, text.p);
@@ -106,6 +117,7 @@ static bool copy_into(const struct rw_matcher *m, const atomic_bool *stop, struc
             return false;
         *copy = *m;
         copy->child = copy->next = NULL;
+        copy->is_copy = true;
         if ((m->regex && !(copy->regex = rw_regex_copy(m->regex, stop))) ||
             !copy_into(m->child, stop, &copy->child))
             return false;
@@ -129,8 +141,8 @@ size_t rw_matcher_bytes(const struct rw_matcher *m)
 {
     size_t bytes = 0;
     for (; m; m = m->next)
-        bytes +=
-            sizeof(*m) + rw_matcher_bytes(m->child) + (m->regex ? rw_regex_bytes(m->regex) : 0);
+        bytes += sizeof(*m) + rw_matcher_bytes(m->child) +
+                 (m->regex ? rw_regex_bytes(m->regex) : 0) + (m->values ? m->values->bytes : 0);
     return bytes;
 }
 
@@ -180,7 +192,8 @@ static bool contains(const struct rw_matcher *m, struct rw_str value)
 
 static enum rw_verdict test_value(const struct rw_matcher *m, struct rw_str value)
 {
-    const int found = m->regex ? rw_regex_test(m->regex, value.p, (size_t)value.n)
+    const int found = m->regex    ? rw_regex_test(m->regex, value.p, (size_t)value.n)
+                      : m->values ? rw_choices_have(m->values, value)
                       : m->filter->kind == RW_FILTER_TEXT
                           ? contains(m, value)
                           : (rw_bound_order(&m->bound, value) & m->filter->order) != 0;

@@ -8,7 +8,8 @@ struct rw_matcher;
 
 enum rw_verdict { RW_VERDICT_NO, RW_VERDICT_MAYBE, RW_VERDICT_YES };
 
-/* Keeps the filter. RW_E_INVAL: a bad regular expression or comparison. */
+/* Keeps the filter. RW_E_INVAL: a bad regular expression or comparison, or a subquery that is not
+ * resolved. */
 RW_MUST int rw_matcher_new(const struct rw_filter *filter, struct rw_matcher **ret_matcher,
                            struct rw_err *ret_err);
 /* For another thread, without compiling again. `m` has to outlive the copy. *stop makes regular

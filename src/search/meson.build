@@ -4,7 +4,7 @@ search_deps = [base, batch, cold, log, line, serde, dep_pcre2, dependency('libut
 search_lib = static_library('rw_search',
   'unicode.c', 'needle.c', 'choices.c', 'one_pass.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c', 'query_pack.c',
   'language/parser.c', 'language/spelling.c', 'language/filters.c', 'language/time.c', 'language/pipes.c',
-  'language/foreign.c', 'language/advice.c',
+  'language/foreign.c', 'language/advice.c', 'language/subquery.c', 'subquery.c', 'neighbours.c',
   'literals.c', 'prefilter.c', 'compare.c', 'elements.c', 'match.c', 'extract.c', 'compiled.c', 'plan.c',
   'cache.c', 'hiredis.c', 'redis.c', 'result_store.c', 'decoding.c', 'batches.c', 'fetched.c', 'detect.c', 'zones.c',
   'index/tokens.c', 'index/terms.c', 'index/precision.c', 'index/counter.c', 'index/facets.c',

@@ -33,14 +33,6 @@ static bool is_countable(const struct rw_query *q)
            (q->kind == RW_QUERY_GROUPS || (q->kind == RW_QUERY_FIELD_NAMES && q->by_labels));
 }
 
-static bool is_about_topics(const struct rw_filter *f)
-{
-    for (const struct rw_filter *c = f->child; c; c = c->next)
-        if (!is_about_topics(c))
-            return false;
-    return rw_filter_is_operator(f) || rw_str_is(f->field, "topic");
-}
-
 /* Filters on topics do not count: partitions that fail them are not searched. */
 static const struct rw_filter *only_word(const struct rw_filter *f)
 {
@@ -51,7 +43,7 @@ static const struct rw_filter *only_word(const struct rw_filter *f)
                    ? f
                    : NULL;
     for (const struct rw_filter *c = f->child; c; c = c->next)
-        if (!is_about_topics(c) && (word || !(word = only_word(c))))
+        if (!rw_filter_is_about_topics(c) && (word || !(word = only_word(c))))
             return NULL;
     return word;
 }
@@ -149,8 +141,9 @@ int rw_plan_init(struct rw_search_plan *plan, struct rw_query *q, struct rw_cach
     plan->uses_labels = names_a_field(q->filter) || (plan->countable && is_grouped);
     plan->word = plan->countable && !is_grouped ? only_word(q->filter) : NULL;
     pack_filters(&plan->required_key, plan->required);
+    pack_filters(&plan->unparsed_key, plan->compiled->required_unparsed);
     pack_grouping(&plan->result_key, q);
-    if (plan->required_key.failed || plan->result_key.failed)
+    if (plan->required_key.failed || plan->unparsed_key.failed || plan->result_key.failed)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     return RW_OK;
 }
@@ -159,6 +152,7 @@ void rw_plan_deinit(struct rw_search_plan *plan)
 {
     rw_cached_release(plan->entry);
     rw_buf_deinit(&plan->required_key);
+    rw_buf_deinit(&plan->unparsed_key);
     rw_buf_deinit(&plan->result_key);
 }
 

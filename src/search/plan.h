@@ -15,8 +15,9 @@ struct rw_search_plan {
     bool uses_labels;                 /* or fields that may turn out to be labels */
     bool countable;               /* stored counts are enough where they tell the filter's answer */
     const struct rw_filter *word; /* it only counts the records with this text; NULL: no */
-    /* For cache keys: `required`; and what else decides a group's counts, but for time. */
-    struct rw_buf required_key, result_key;
+    /* For cache keys: `required`, its unparsed part, and what else decides a group's counts, but
+     * for time. */
+    struct rw_buf required_key, unparsed_key, result_key;
 };
 
 /* Simplifies the query. To be deinitialised in any case. The cache may be NULL.

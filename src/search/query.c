@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/units.h"
 #include "line/text.h"
 
@@ -15,6 +16,7 @@ struct rw_query *rw_query_new(void)
     if (!q)
         return NULL;
     *q = (struct rw_query){.from_ms = INT64_MIN, .to_ms = INT64_MAX, .limit = -1};
+    q->scope = (struct rw_query_scope){.from_ms = INT64_MIN, .to_ms = INT64_MAX};
     rw_arena_init(&q->arena, MEMORY_MAX);
     q->filter = rw_query_add(q, NULL, (struct rw_filter){.kind = RW_FILTER_AND});
     if (q->filter)
@@ -57,6 +59,18 @@ struct rw_filter *rw_query_add(struct rw_query *q, struct rw_filter *parent, str
     return copy;
 }
 
+struct rw_filter *rw_query_add_tree(struct rw_query *q, struct rw_filter *parent,
+                                    const struct rw_filter *f)
+{
+    struct rw_filter *copy = rw_query_add(q, parent, *f);
+    if (copy)
+        copy->child = NULL;
+    for (f = f->child; copy && f; f = f->next)
+        if (!rw_query_add_tree(q, copy, f))
+            return NULL;
+    return copy;
+}
+
 struct rw_filter *rw_query_compare(struct rw_query *q, struct rw_filter *parent, const char *field,
                                    unsigned order, int64_t value)
 {
@@ -65,6 +79,39 @@ struct rw_filter *rw_query_compare(struct rw_query *q, struct rw_filter *parent,
     struct rw_filter f = {RW_FILTER_COMPARE, .field = rw_str(field), .text = rw_str(text),
                           .order = order};
     return rw_query_add(q, parent, f);
+}
+
+bool rw_filter_is_about_topics(const struct rw_filter *f)
+{
+    for (const struct rw_filter *c = f->child; c; c = c->next)
+        if (!rw_filter_is_about_topics(c))
+            return false;
+    return rw_filter_is_operator(f) ||
+           (rw_str_is(f->field, "topic") && f->kind != RW_FILTER_SUBQUERY);
+}
+
+struct rw_filter *rw_subquery_next(struct rw_filter *f)
+{
+    struct rw_filter *found = f->kind == RW_FILTER_SUBQUERY ? f : NULL;
+    for (f = f->child; f && !found; f = f->next)
+        found = rw_subquery_next(f);
+    return found;
+}
+
+void rw_subqueries_assume_empty(struct rw_query *q)
+{
+    for (struct rw_filter *f; (f = rw_subquery_next(q->filter));) {
+        f->kind = RW_FILTER_IN;
+        f->text = RW_STR_LIT("");
+    }
+}
+
+void rw_query_limit_times(struct rw_query *q, int64_t from_ms, int64_t to_ms)
+{
+    q->scope.from_ms = rw_max(q->scope.from_ms, from_ms);
+    q->scope.to_ms = rw_min(q->scope.to_ms, to_ms);
+    q->from_ms = rw_max(q->from_ms, from_ms);
+    q->to_ms = rw_min(q->to_ms, to_ms);
 }
 
 static bool add_tenant(struct rw_query *q, struct rw_filter *any, struct rw_str name)

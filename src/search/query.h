@@ -25,6 +25,8 @@ enum rw_filter_kind {
     RW_FILTER_TEXT = 3,    /* the field contains `text`, as `left` and `right` say */
     RW_FILTER_REGEX = 4,   /* PCRE2; left == RW_EDGE_VALUE: it must match the whole value */
     RW_FILTER_COMPARE = 5, /* with `text`: a level, number (5, 250ms, 4KiB), date or IP address */
+    RW_FILTER_IN = 6,      /* the field equals one of the texts that are packed into `text` */
+    RW_FILTER_SUBQUERY = 7 /* `text` is a query; it becomes RW_FILTER_IN before it travels */
 };
 
 /* Where a text has to begin or end. */
@@ -115,6 +117,17 @@ struct rw_query_origin {
     int64_t now_ms, numbers[4];
 };
 
+/* What a request says apart from its query's text. It also holds for subqueries. */
+struct rw_query_scope {
+    int64_t from_ms, to_ms;
+    const struct rw_filter *topics; /* an operand of the query's filter; NULL: all */
+};
+
+enum rw_query_context {
+    RW_CONTEXT_OF_PARTITION, /* by offset */
+    RW_CONTEXT_OF_STREAM     /* by time, from further searches (search/neighbours.h) */
+};
+
 struct rw_query {
     struct rw_arena arena;
     struct rw_query_origin origin;
@@ -124,6 +137,7 @@ struct rw_query {
     struct rw_filter *filter; /* an AND; never NULL */
     int64_t from_ms, to_ms;   /* [from, to); INT64_MIN and INT64_MAX: open */
     struct rw_str tenants;    /* "a|b"; empty: all. Set by rw_query_of_tenants() */
+    struct rw_query_scope scope;
     const struct rw_query_stage *stage;
     struct rw_extraction *extractions; /* what `stage` does, if it comes from search/extract.h */
 
@@ -133,8 +147,10 @@ struct rw_query {
     bool ascending;
 
     /* Rows. */
-    int32_t before, after; /* neighbours in the partition that come with each row */
+    int32_t before, after; /* neighbours that come with each row; a run finds a partition's */
     bool entry_only;       /* ... as far as they belong to its entry (line/entry.h) */
+    enum rw_query_context context;
+    const struct rw_filter *context_topics; /* where a stream goes on; NULL: where `filter` looks */
     struct rw_str fields[RW_QUERY_NAMES_MAX]; /* for whoever prints them; none: all */
     size_t n_fields;
     bool only_fields; /* of a row, only those, its place, time and level are used: not its bytes */
@@ -157,6 +173,9 @@ struct rw_str rw_query_copy(struct rw_query *q, struct rw_str text);
 /* Adds a copy of `f` and its texts as the last operand of `parent`, which may be NULL. Returns the
  * copy; NULL: no memory. */
 struct rw_filter *rw_query_add(struct rw_query *q, struct rw_filter *parent, struct rw_filter f);
+/* The same with copies of its operands. */
+struct rw_filter *rw_query_add_tree(struct rw_query *q, struct rw_filter *parent,
+                                    const struct rw_filter *f);
 /* The same for a comparison with an integer. */
 struct rw_filter *rw_query_compare(struct rw_query *q, struct rw_filter *parent, const char *field,
                                    unsigned order, int64_t value);
@@ -164,6 +183,14 @@ struct rw_filter *rw_query_compare(struct rw_query *q, struct rw_filter *parent,
 void rw_filter_take_range(struct rw_filter *f, const char *field, int64_t *from, int64_t *to);
 /* Removes operands that are always true, and ANDs and ORs of one operand. */
 void rw_filter_simplify(struct rw_filter *f);
+/* It looks at nothing but a record's topic. */
+bool rw_filter_is_about_topics(const struct rw_filter *f);
+/* The first subquery (subquery.h) that is not resolved. NULL: there is none. */
+struct rw_filter *rw_subquery_next(struct rw_filter *f);
+/* Resolves all of them to no values, so that the rest of the query can be checked. */
+void rw_subqueries_assume_empty(struct rw_query *q);
+/* Narrows it and its subqueries to [from_ms, to_ms). */
+void rw_query_limit_times(struct rw_query *q, int64_t from_ms, int64_t to_ms);
 /* Narrows it to the lines of these tenants ("a|b"; "": all) and of none. False: no memory. */
 bool rw_query_of_tenants(struct rw_query *q, const char *list);
 /* Its tenants may see the record. Asked of every row that leaves, whether it matches or not. */

@@ -91,7 +91,7 @@ struct rw_query_origin rw_query_unpack_origin(struct rw_unpack *in)
 /* The planner has the exact limits; these only bound the work. NULL after an error. */
 static struct rw_filter *unpack_filter(struct unpacking *u, struct rw_filter *parent, int depth)
 {
-    struct rw_filter f = {.kind = (enum rw_filter_kind)up_to(u->in, RW_FILTER_COMPARE)};
+    struct rw_filter f = {.kind = (enum rw_filter_kind)up_to(u->in, RW_FILTER_IN)};
     f.left = (enum rw_filter_edge)up_to(u->in, RW_EDGE_NUMBER);
     f.right = (enum rw_filter_edge)up_to(u->in, RW_EDGE_NUMBER);
     f.order = (unsigned)up_to(u->in, RW_LESS | RW_EQUAL | RW_GREATER);

@@ -8,7 +8,8 @@ struct rw_search_row {
     struct rw_str topic;
     int32_t partition;
     struct rw_record raw;
-    bool context; /* a neighbour of a match */
+    bool context;     /* a neighbour of a match */
+    bool follows_gap; /* in the context of streams: the row before is not its neighbour */
 };
 
 /* So many numbers were within 2 % of the value. */

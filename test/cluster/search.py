@@ -175,7 +175,12 @@ def _():
         same(everything[::-1][:7], search(node, "* | limit 7", order="oldest"), "the oldest")
         largest = search(node, "level:error | sort by n desc | limit 3")
         same([8990, 8980, 8970], numbers(largest), "sorted by a field")
-        same([47, 50, 53], sorted(numbers(search(node, "n:50 | context 1"))), "with context")
+        same([47, 50, 53], sorted(numbers(search(node, "n:50 | context partition 1"))), "context")
+        at = numbers(everything).index(899)
+        same(places(everything[at - 400:at + 401]), places(search(node, "n:899 | context 400")),
+             "the context of the stream")
+        found = search(node, "n:in(level:error user:u3 | fields n)")
+        same(list(range(10, 9000, 70)), sorted(numbers(found)), "a subquery")
         step(f"groups at {node}")
         same([900], [g["count"] for g in search(node, "level:error | count")], "a count")
         (g,) = search(node, "* | stats sum(n) as s, count_uniq(user) as users, max(n) as m")

@@ -88,8 +88,8 @@ def search(b, user, query, **params):
 @scenario("nothing tells of a topic that may not be read; nobody is a user like any other")
 def _():
     b = Secured(*DOORS, "rollway.http.anonymous=search", users=["ann"])
-    b.send("mine", "level=error hello", basic("admin"))
-    b.send("wages", "level=error hello zq7=1\nlevel=info zq7=2", basic("admin"))
+    b.send("mine", "level=error hello app=a", basic("admin"))
+    b.send("wages", "level=error hello zq7=1 app=a\nlevel=info zq7=2 app=a", basic("admin"))
     b.allow("allow ann read topic mine", "allow ann write topic new")
     same(3, search(b, "admin", "* | count")[0]["count"], "which is in the cache now")
     count, end = search(b, "ann", "* | count", explain=1)
@@ -106,10 +106,16 @@ def _():
         same((status, words), search(b, "ann", "topic:" + topic))
     same(2, len(search(b, "ann", "hello -topic:wages")), "to exclude needs no right")
 
+    same(2, len(search(b, "ann", "hello | context 5")), "its own line, and the end")
+    in_wages = "level:in(zq7:=1 | fields level)"
+    same((3, 1), tuple(len(search(b, user, in_wages)) for user in ("admin", "ann")), "a subquery")
+    same(403, search(b, "ann", "level:in(topic:wages | fields level)")[0])
+    same(403, search(b, "ann", "hello | context 5", context_query="topic:wages")[0])
+
     assert b"may not create" in b.call("/api/v1/ingest", "x", basic("ann"), topic="new")[1]
     b.allow("allow ann create topic new", "allow ANONYMOUS read topic mine 127.0.0.1")
     b.send("new", "x", basic("ann"))
-    same(["level=error hello"], [row["line"] for row in b.search("hello")])
+    same(["level=error hello app=a"], [row["line"] for row in b.search("hello")])
     with b.open("/api/v1/search", query="*", topic="wages") as asked:
         assert asked.status == 401 and "Basic" in asked.headers["WWW-Authenticate"]
 

@@ -116,6 +116,8 @@ def _():
         for header in ("x-scope-orgid", "accountid"):
             own = Calls(b.http, metadata=[(header, "1")])
             same([b"of 1"] * 2, lines(own.Search(query="_offset:0 | context 1", topics=["t"])))
+            both = "_line:in(_offset:<2 | fields _line)"
+            same([b"of 1"] * 2, lines(own.Search(query=both, topics=["t"])))
             fails("PERMISSION_DENIED", "tenant", own.Read, topic="t")
         other = Calls(b.http, metadata=[("x-tenant-id", "1")])
         fails("INVALID_ARGUMENT", "X-Scope-OrgID", other.Search, query="*")

@@ -42,7 +42,8 @@ def _():
     same([], bucket.reads_since(mark))
     same([LINES[1234]], lines_of(b, f"{1234 * 7919:012x} _time:>=2025-12-01"))
     same(LINES[::-1], lines_of(b, "*"))
-    same(LINES[998:1003], sorted(lines_of(b, f"{1000 * 7919:012x} | context 2")))
+    same(LINES[998:1003], sorted(lines_of(b, f"{1000 * 7919:012x} | context partition 2")))
+    same(LINES[994:1007:3], sorted(lines_of(b, f"{1000 * 7919:012x} | context 2")))
     same(600, count(b, "level:error"))
 
     loki = "/loki/api/v1/"

@@ -26,6 +26,10 @@ def start(*settings, **more):
     return Web(*small, *settings, **more)
 
 
+def create(b: Web, topic: str, partitions: int = 1) -> None:
+    b.rollway("topic", "create", topic, "--partitions", str(partitions), "-c", "retention.ms=-1")
+
+
 def write(b, topic, lines, *options):
     b.rollway("produce", topic, "--batch-size=32KiB", *options, stdin="\n".join(lines) + "\n")
 

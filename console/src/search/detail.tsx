@@ -1,10 +1,10 @@
-// One record: the lines of its entry, its key and fields, and its neighbours in the partition.
+// One record: the lines of its entry, its key and fields, and its neighbours in its stream.
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { searchedKeyOf, shownKeyOf } from "../records/keys";
 import { CopyButton } from "../ui/copy";
 import { beginningOf, formatTime, indented, printable } from "../ui/format";
 import { LongText } from "../ui/long";
-import type { Row } from "./api";
+import { idOf, type Row } from "./api";
 import { ColumnButton } from "./columns";
 import { marked } from "./line";
 import { type AddFilter, highlighter, queryOfRecord } from "./query";
@@ -17,25 +17,28 @@ interface Props {
   filter: AddFilter;
 }
 
-function Context({ id }: { id: string }) {
-  const { rows, error } = useResults({ query: `${queryOfRecord(id)} | context 50` });
+/** The stream goes on in the topics of the page's query. */
+function Context({ id, view }: { id: string; view: View }) {
+  const { rows, error } = useResults({
+    query: `${queryOfRecord(id)} | context 50`,
+    context_query: view.q || "*",
+    order: "oldest",
+  });
   const own = useRef<HTMLDivElement>(null);
   useEffect(() => void own.current?.scrollIntoView({ block: "center" }), [rows]);
   return (
     <div class="context" role="region" aria-label="Context" tabIndex={0}>
       {error}
-      {rows
-        .sort((a, b) => a.offset - b.offset)
-        .map((row) => (
-          <div
-            key={row.offset}
-            class={row.level}
-            aria-current={!row.context}
-            ref={row.context ? undefined : own}
-          >
-            {beginningOf(row.line ?? "")}
-          </div>
-        ))}
+      {rows.map((row) => (
+        <div
+          key={idOf(row)}
+          class={row.level}
+          aria-current={!row.context}
+          ref={row.context ? undefined : own}
+        >
+          {beginningOf(row.line ?? "")}
+        </div>
+      ))}
     </div>
   );
 }
@@ -111,7 +114,7 @@ export function Detail({ view, go, filter, close }: Props & { close: () => void 
       {!row && state !== "running" && (
         <p class="empty">{error ?? "This record no longer exists."}</p>
       )}
-      {row && context && <Context id={id} />}
+      {row && context && <Context id={id} view={view} />}
       {row && !context && (
         <div class="body">
           <time class="dim">

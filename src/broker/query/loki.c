@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "base/version.h"
 #include "config/config.h"
-#include "broker/query/rows.h"
+#include "broker/search/rows.h"
 #include "broker/search/memory.h"
 #include "broker/search/search.h"
 #include "logql/labels.h"

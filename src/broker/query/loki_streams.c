@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "broker/query/loki.h"
 #include "broker/query/output.h"
-#include "broker/query/rows.h"
+#include "broker/search/rows.h"
 #include "broker/search/search.h"
 #include "logql/labels.h"
 #include "logql/pipeline.h"

@@ -6,9 +6,10 @@
 #include "broker/metadata/view.h"
 #include "broker/query/output.h"
 #include "broker/query/routes.h"
-#include "broker/query/rows.h"
+#include "broker/search/rows.h"
 #include "broker/search/search.h"
 #include "search/advice.h"
+#include "search/neighbours.h"
 
 #define HEARTBEAT_US 20000000 /* proxies close silent streams */
 #define TOPICS_MAX   256
@@ -64,7 +65,8 @@ static void add_topics(struct rw_http_call *call, struct rw_query *q, struct rw_
         while (!err->code && *(list += strspn(list, ", ")) && ++n <= TOPICS_MAX) {
             const struct rw_str name = {list, (int32_t)strcspn(list, ", ")};
             if (!any)
-                any = rw_query_add(q, q->filter, (struct rw_filter){.kind = RW_FILTER_OR});
+                q->scope.topics = any =
+                    rw_query_add(q, q->filter, (struct rw_filter){.kind = RW_FILTER_OR});
             add_topic(call, q, any, name, err);
             list += name.n;
         }
@@ -78,10 +80,8 @@ static void narrow_times(struct rw_query *q, int64_t start_ns, int64_t end_ns, s
 {
     const bool cuts_start = q->kind == RW_QUERY_ROWS && start_ns % NS_PER_MS > 0;
     const bool cuts_end = q->kind == RW_QUERY_ROWS && end_ns % NS_PER_MS > 0;
-    if (start_ns >= 0 && start_ns / NS_PER_MS > q->from_ms)
-        q->from_ms = start_ns / NS_PER_MS;
-    if (end_ns >= 0 && end_ns / NS_PER_MS + cuts_end < q->to_ms)
-        q->to_ms = end_ns / NS_PER_MS + cuts_end;
+    rw_query_limit_times(q, start_ns >= 0 ? start_ns / NS_PER_MS : INT64_MIN,
+                         end_ns >= 0 ? end_ns / NS_PER_MS + cuts_end : INT64_MAX);
     if ((cuts_start &&
          !rw_query_compare(q, q->filter, "_time_ns", RW_GREATER | RW_EQUAL, start_ns)) ||
         (cuts_end && !rw_query_compare(q, q->filter, "_time_ns", RW_LESS, end_ns)))
@@ -101,6 +101,21 @@ static int64_t read_skip(struct rw_http_call *call, struct rw_query *q, struct r
     return skip;
 }
 
+/* For the context of a line that an earlier query has found. */
+static void add_context_topics(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
+{
+    const struct rw_str text = rw_http_param(call, "context_query");
+    struct rw_query *earlier = NULL;
+    struct rw_err why;
+    if (text.n <= 0 || err->code)
+        return;
+    if (rw_query_parse(text, rw_shard_wall_ms(call->shard), &earlier, &why))
+        rw_err_set(err, why.code, "context_query: %.200s", why.text);
+    else if (!(q->context_topics = rw_neighbours_topics(q, NULL, earlier->filter)))
+        rw_err_set(err, RW_E_NOMEM, "out of memory");
+    rw_query_free(earlier);
+}
+
 /* Parameters narrow what the query says. */
 static void apply_params(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
 {
@@ -118,6 +133,7 @@ static void apply_params(struct rw_http_call *call, struct rw_query *q, struct r
     if (end_ns >= 0 && end_ns < start_ns && !err->code)
         rw_err_set(err, RW_E_INVAL, "end is before start");
     add_topics(call, q, err);
+    add_context_topics(call, q, err);
     rw_param_tenants(call, q, err);
 }
 

@@ -265,6 +265,8 @@ static void put_row_unescaped(struct rw_result_output *o, const struct rw_search
 {
     const size_t n = o->query->n_fields;
     char time[TIME_SIZE];
+    if (row->follows_gap && o->has_details)
+        rw_buf_add_str(&o->buf, "{\"type\":\"gap\"}\n");
     if (o->has_details)
         put_details(o, row);
     if (n == 0)

@@ -1,7 +1,7 @@
 /* Search: the engine of broker/search calls back with rows, which a worker turns into messages. */
 #include <math.h>
 #include "broker/query/output.h"
-#include "broker/query/rows.h"
+#include "broker/search/rows.h"
 #include "broker/rpc/methods.h"
 #include "broker/rpc/records.h"
 #include "broker/search/search.h"
@@ -203,6 +203,7 @@ static void add_topics(struct rw_rpc_call *call, struct rw_query *q)
 {
     const Pb__SearchRequest *in = call->in;
     struct rw_filter *any = rw_query_add(q, q->filter, (struct rw_filter){.kind = RW_FILTER_OR});
+    q->scope.topics = any;
     for (size_t i = 0; i < in->n_topics; i++) {
         const struct rw_filter topic = {.kind = RW_FILTER_TEXT,
                                         .field = RW_STR_LIT("topic"),
@@ -227,10 +228,8 @@ static void narrow_query(struct rw_rpc_call *call, struct rw_query *q)
                     TOPICS_MAX);
     else if (in->n_topics)
         add_topics(call, q);
-    if (in->start_ms && in->start_ms > q->from_ms)
-        q->from_ms = in->start_ms;
-    if (in->end_ms && in->end_ms < q->to_ms)
-        q->to_ms = in->end_ms;
+    rw_query_limit_times(q, in->start_ms ? in->start_ms : INT64_MIN,
+                         in->end_ms ? in->end_ms : INT64_MAX);
     if (in->has_limit_case && (q->limit < 0 || in->limit < q->limit))
         q->limit = in->limit;
     if (in->oldest_first && q->kind == RW_QUERY_ROWS && q->sort.n <= 0)

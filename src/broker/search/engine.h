@@ -167,8 +167,13 @@ struct rw_search {
     struct rw_reading reading;
     struct rw_run *run;
     struct rw_search_memory memory;
-    bool has_rows;                   /* not groups */
-    struct rw_search_spread *spread; /* NULL: it reads logs itself */
+    bool has_rows; /* not groups */
+    enum rw_search_scope scope;
+    /* With one of these, its run reads no log. */
+    struct rw_search_spread *spread;
+    struct rw_subqueries *subqueries;
+    struct rw_context *context;
+    struct rw_query *waiting_query; /* that no run has taken */
     struct rw_listed_partition *listed;
     size_t n_listed;
     bool is_admitted, has_begun, is_paused, is_following;
@@ -196,6 +201,10 @@ struct rw_search {
 RW_MUST int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope,
                                struct rw_query *take_query, const struct rw_search_args *args,
                                struct rw_search **ret_search, struct rw_err *ret_err);
+/* A search for `outer`, with its rights and options. `outer` has to cancel it when it ends. */
+RW_MUST int rw_search_start_inner(struct rw_search *outer, struct rw_query *take_query,
+                                  struct rw_search_args args, struct rw_search **ret_search,
+                                  struct rw_err *ret_err);
 /* A message or job is back on the front shard. */
 void rw_search_returned(struct rw_search *search);
 /* Has it look at its state soon. */
@@ -233,6 +242,34 @@ bool rw_spread_take_rows(struct rw_search *search, const struct rw_search_row **
 void rw_spread_proceed(struct rw_search *search);
 /* The run is over. */
 void rw_spread_end(struct rw_search *search);
+
+/* ---- subqueries.c ---- */
+
+/* NULL: no memory. */
+struct rw_subqueries *rw_subqueries_new(struct rw_search *search, struct rw_query *query);
+void rw_subqueries_free(struct rw_subqueries *x); /* NULL is fine */
+/* True: all of them are resolved. It may fail the run. */
+bool rw_subqueries_proceed(struct rw_subqueries *x);
+/* The run is over. */
+void rw_subqueries_end(struct rw_subqueries *x);
+
+/* ---- context.c ---- */
+
+/* Sets q->context_topics, with the topics of their routes. Before the query's own are added. */
+RW_MUST int rw_context_choose_topics(const struct rw_shard *s, const struct rw_principal *who,
+                                     struct rw_query *q, struct rw_err *ret_err);
+/* After that, and before the query is planned. */
+RW_MUST int rw_context_new(struct rw_search *search, const struct rw_query *q,
+                           struct rw_context **ret_context, struct rw_err *ret_err);
+void rw_context_free(struct rw_context *x); /* NULL is fine */
+/* Starts the searches that are due, and ends the run after the last row. */
+void rw_context_proceed(struct rw_context *x);
+/* As rw_run_take_rows() and rw_run_release_rows(). */
+bool rw_context_take_rows(struct rw_context *x, const struct rw_search_row **ret_rows,
+                          size_t *ret_n);
+void rw_context_release_rows(struct rw_context *x);
+/* The run is over. */
+void rw_context_end(struct rw_context *x);
 
 /* ---- share.c ---- */
 

@@ -12,12 +12,12 @@ enum { ANSWER_US = 10000000, FAREWELL_US = 1000000 };
 #define NOT_OURS        "it is Apache Kafka's; only partitions that Rollway leads can be searched"
 #define UNKNOWN_OUTCOME "its answer is of a later release; run the same on all brokers"
 
-static bool is_this_broker(const struct rw_subquery *l)
+static bool is_this_broker(const struct rw_leader_share *l)
 {
     return l->id == rw_config_broker(l->search->shard->broker->config)->node_id;
 }
 
-static void free_leader(struct rw_subquery *l)
+static void free_leader(struct rw_leader_share *l)
 {
     rw_arena_deinit(&l->plan);
     rw_arena_deinit(&l->answer);
@@ -29,7 +29,7 @@ static void free_leader(struct rw_subquery *l)
 
 /* ---- answers ---- */
 
-static void note_failure(struct rw_subquery *l, int code, const char *why, int why_n)
+static void note_failure(struct rw_leader_share *l, int code, const char *why, int why_n)
 {
     if (code == RW_E_AGAIN || code == RW_E_IO)
         rw_err_set(&l->err, code, "cannot search %s on broker %" PRId32 ": %.*s", l->partitions,
@@ -39,7 +39,7 @@ static void note_failure(struct rw_subquery *l, int code, const char *why, int w
 }
 
 /* False: no memory. */
-static bool keep_result(struct rw_subquery *l, struct rw_slice result)
+static bool keep_result(struct rw_leader_share *l, struct rw_slice result)
 {
     struct rw_account *account = l->search->memory.account;
     const size_t ceiling = rw_search_limits(l->search->shard).high_ceiling;
@@ -57,7 +57,7 @@ static bool keep_result(struct rw_subquery *l, struct rw_slice result)
     return !l->totals.failed;
 }
 
-static void take_answer(struct rw_subquery *l, const struct rw_search_share_response *m)
+static void take_answer(struct rw_leader_share *l, const struct rw_search_share_response *m)
 {
     static const int codes[] = {[RW_SHARE_DAMAGED] = RW_E_CORRUPT,
                                 [RW_SHARE_ELSEWHERE] = RW_E_AGAIN,
@@ -85,9 +85,10 @@ static void take_answer(struct rw_subquery *l, const struct rw_search_share_resp
     l->has_answered_in_full |= l->position.n > 0;
 }
 
-static void send_step(struct rw_subquery *l, enum rw_share_step step);
+static void send_step(struct rw_leader_share *l, enum rw_share_step step);
 
-static void answer_came(struct rw_subquery *l, int code, const struct rw_search_share_response *m)
+static void answer_came(struct rw_leader_share *l, int code,
+                        const struct rw_search_share_response *m)
 {
     struct rw_search *search = l->search;
     l->is_asking = false;
@@ -106,17 +107,17 @@ static void answer_came(struct rw_subquery *l, int code, const struct rw_search_
 
 static void other_answered(struct rw_node_request *a)
 {
-    answer_came(RW_CONTAINER(a, struct rw_subquery, ask.base), a->code, a->response);
+    answer_came(RW_CONTAINER(a, struct rw_leader_share, ask.base), a->code, a->response);
 }
 
 static void own_answered(struct rw_share_call *c)
 {
-    answer_came(RW_CONTAINER(c, struct rw_subquery, own_call), RW_OK, c->response);
+    answer_came(RW_CONTAINER(c, struct rw_leader_share, own_call), RW_OK, c->response);
 }
 
 /* ---- requests ---- */
 
-static void send_step(struct rw_subquery *l, enum rw_share_step step)
+static void send_step(struct rw_leader_share *l, enum rw_share_step step)
 {
     struct rw_shard *s = l->search->shard;
     struct rw_arena *arena = step == RW_SHARE_MORE ? &l->answer : &l->keeping;
@@ -149,7 +150,7 @@ static void send_step(struct rw_subquery *l, enum rw_share_step step)
     rw_route_ask(s, &l->ask);
 }
 
-void rw_leader_ask(struct rw_subquery *l)
+void rw_leader_ask(struct rw_leader_share *l)
 {
     if (l->is_asking || l->rows.is_last || l->err.code)
         return;
@@ -164,7 +165,7 @@ void rw_leader_ask(struct rw_subquery *l)
 void rw_leaders_drop(struct rw_leaders *all)
 {
     for (size_t i = 0; i < all->n; i++) {
-        struct rw_subquery *l = all->at[i];
+        struct rw_leader_share *l = all->at[i];
         l->is_dropped = true;
         if (l->is_asking && !is_this_broker(l))
             rw_route_cancel(&l->ask);
@@ -186,20 +187,20 @@ struct planning {
     size_t topics_left;
 };
 
-static struct rw_subquery *leader_by_id(const struct planning *p, int32_t id)
+static struct rw_leader_share *leader_by_id(const struct planning *p, int32_t id)
 {
     struct rw_leaders *all = p->all;
     struct rw_rand *rand = p->search->shard->env->rand;
     for (size_t i = 0; i < all->n; i++)
         if (all->at[i]->id == id)
             return all->at[i];
-    struct rw_subquery **grown =
-        rw_realloc_array(all->at, all->n + 1, sizeof(struct rw_subquery *));
+    struct rw_leader_share **grown =
+        rw_realloc_array(all->at, all->n + 1, sizeof(struct rw_leader_share *));
     all->at = grown ? grown : all->at;
-    struct rw_subquery *l = grown ? rw_alloc(sizeof(*l)) : NULL;
+    struct rw_leader_share *l = grown ? rw_alloc(sizeof(*l)) : NULL;
     if (!l)
         return NULL;
-    *l = (struct rw_subquery){.search = p->search, .id = id, .request = *p->begin};
+    *l = (struct rw_leader_share){.search = p->search, .id = id, .request = *p->begin};
     all->at[all->n++] = l;
     rw_arena_init(&l->plan, 0);
     rw_arena_init(&l->answer, 0);
@@ -214,7 +215,7 @@ static struct rw_subquery *leader_by_id(const struct planning *p, int32_t id)
 
 static bool add_partition(const struct planning *p, const struct rw_meta_topic *t, int32_t index)
 {
-    struct rw_subquery *l = leader_by_id(p, t->partitions[index].leader);
+    struct rw_leader_share *l = leader_by_id(p, t->partitions[index].leader);
     if (!l)
         return false;
     struct rw_search_share_request_topic *end = l->request.topics + l->request.n_topics;

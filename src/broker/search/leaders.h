@@ -8,7 +8,7 @@
 #include "search/run/share.h"
 
 /* One broker's part of a search. */
-struct rw_subquery {
+struct rw_leader_share {
     struct rw_search *search;
     int32_t id;
     char partitions[160]; /* for people: "logs-2 and 3 more partitions" */
@@ -35,7 +35,7 @@ struct rw_subquery {
 };
 
 struct rw_leaders {
-    struct rw_subquery **at;
+    struct rw_leader_share **at;
     size_t n;
 };
 
@@ -47,4 +47,4 @@ RW_MUST int rw_leaders_plan(struct rw_leaders *all, struct rw_search *search,
 void rw_leaders_drop(struct rw_leaders *all);
 /* Asks for more when what came is used up, else keeps the session alive. Each answer ends with
  * rw_search_returned(). */
-void rw_leader_ask(struct rw_subquery *l);
+void rw_leader_ask(struct rw_leader_share *l);

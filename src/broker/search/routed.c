@@ -89,7 +89,7 @@ static int widen(const struct widening *w, struct rw_filter *f, struct rw_err *e
 {
     int rc = RW_OK;
     for (; f && !rc; f = f->next)
-        if (rw_str_is(f->field, "topic"))
+        if (rw_str_is(f->field, "topic") && f->kind != RW_FILTER_SUBQUERY)
             rc = widen_test(*w, f, err);
         else
             rc = widen(w, f->child, err);

@@ -35,11 +35,17 @@ static bool is_reading(const struct rw_search *search)
     return !search->is_paused && !search->is_following;
 }
 
+/* It waits for other searches, and so must not keep them from running. */
+static bool reads_by_others(const struct rw_search *search)
+{
+    return search->spread || search->subqueries || search->context;
+}
+
 /* In halves of a place. A long search takes one, so that short ones can pass a whole dashboard. */
 static size_t room_taken(const struct rw_search *search)
 {
-    if (!is_reading(search) || search->spread || search->memory.state == RW_SEARCH_WAITS)
-        return 0; /* one that is spread waits for its shares */
+    if (!is_reading(search) || reads_by_others(search) || search->memory.state == RW_SEARCH_WAITS)
+        return 0;
     return search->is_admitted && search->active_us >= LONG_US ? 1 : 2;
 }
 
@@ -49,7 +55,7 @@ static void admit_waiting(struct rw_search_engine *e)
     RW_LIST_EACH (it, &e->searches) {
         struct rw_search *search = RW_CONTAINER(it, struct rw_search, link);
         taken += room_taken(search);
-        if ((taken <= (size_t)2 * READING_MAX || search->spread) && !search->is_admitted) {
+        if ((taken <= (size_t)2 * READING_MAX || reads_by_others(search)) && !search->is_admitted) {
             search->is_admitted = true;
             rw_search_wake(search);
         }
@@ -85,20 +91,29 @@ static bool is_due_to_end(struct rw_search *search, struct rw_err *err)
     return true;
 }
 
+static bool take_rows(struct rw_search *search, const struct rw_search_row **rows, size_t *n)
+{
+    if (search->context)
+        return rw_context_take_rows(search->context, rows, n);
+    return search->spread ? rw_spread_take_rows(search, rows, n)
+                          : rw_run_take_rows(search->run, rows, n);
+}
+
 /* One chunk in a turn of the loop, which has connections to serve too. */
 static void hand_out_rows(struct rw_search *search)
 {
     const struct rw_search_row *rows;
     size_t n;
-    if (search->is_paused || !(search->spread ? rw_spread_take_rows(search, &rows, &n)
-                                              : rw_run_take_rows(search->run, &rows, &n)))
+    if (search->is_paused || !take_rows(search, &rows, &n))
         return;
     search->memory.has_handed_out = true;
     rw_search_set_ceiling(search);
     const struct rw_account_scope outer = rw_account_enter(search->memory.account, RW_NO_CEILING);
     search->is_paused = !search->args.rows(search->args.arg, rows, n);
     rw_account_leave(outer);
-    if (!search->spread)
+    if (search->context)
+        rw_context_release_rows(search->context);
+    else if (!search->spread)
         rw_run_release_rows(search->run);
     search->active_us = 0;
     search->is_following = search->args.follow;
@@ -154,18 +169,26 @@ static void report_end(struct rw_search *search, const struct rw_err *due)
     search->is_silent = true;
 }
 
+static void free_parts(struct rw_search *search)
+{
+    rw_run_free(search->run);
+    rw_spread_free(search->spread);
+    rw_subqueries_free(search->subqueries);
+    rw_context_free(search->context);
+    rw_query_free(search->waiting_query);
+    rw_reading_deinit(&search->reading);
+}
+
 static void free_search(struct rw_search *search)
 {
     struct rw_shard *s = search->shard;
     rw_metric_add(s->metrics, RW_METRIC_SEARCHES_TOTAL, !search->listed);
-    if (!search->spread)
+    if (!reads_by_others(search))
         rw_metric_add(s->metrics, RW_METRIC_SEARCH_SCANNED,
                       (int64_t)rw_run_progress(search->run)->bytes_scanned);
     rw_timer_stop(s->loop, &search->tick);
     rw_list_remove(&search->link);
-    rw_run_free(search->run);
-    rw_spread_free(search->spread);
-    rw_reading_deinit(&search->reading);
+    free_parts(search);
     if (!search->args.account)
         rw_search_pass_turn(rw_search_engine_of(s), search->memory.account);
     rw_account_unref(search->memory.account);
@@ -180,7 +203,7 @@ static void gather_if_due(struct rw_search *search)
 {
     const struct rw_search_engine *e = rw_search_engine_of(search->shard);
     uint64_t changes = rw_access_changes(search->shard); /* a right may bring more partitions */
-    if (search->spread || !search->may_gather || !search->is_admitted ||
+    if (reads_by_others(search) || !search->may_gather || !search->is_admitted ||
         (search->has_begun && !rw_run_is_waiting(search->run)))
         return;
     for (int i = 0; i < e->broker->n_shards; i++)
@@ -208,6 +231,27 @@ static void forget_deleted_topics(struct rw_search *search)
         search->forgets_us = rw_shard_now_us(s) + EVERY_US;
 }
 
+static int prepare_run(struct rw_search *search, struct rw_err *err);
+
+/* The query stays valid until done(), also if no run takes it. */
+static void resolve_subqueries(struct rw_search *search)
+{
+    struct rw_run *idle = search->run;
+    struct rw_err err;
+    if (!rw_subqueries_proceed(search->subqueries))
+        return;
+    if (prepare_run(search, &err)) {
+        rw_run_fail(idle, &err);
+        return;
+    }
+    rw_run_replace(search->run, idle);
+    rw_run_free(idle);
+    rw_subqueries_free(search->subqueries);
+    search->subqueries = NULL;
+    search->is_admitted = false;
+    admit_waiting(rw_search_engine_of(search->shard));
+}
+
 static void proceed(struct rw_search *search)
 {
     struct rw_task *task;
@@ -225,6 +269,10 @@ static void proceed(struct rw_search *search)
         rw_run_fail(search->run, &err);
     else if (search->memory.state == RW_SEARCH_WAITS)
         return;
+    if (search->subqueries && !rw_run_is_over(search->run))
+        resolve_subqueries(search);
+    if (search->context && !rw_run_is_over(search->run))
+        rw_context_proceed(search->context);
     hand_out_rows(search);
     if (search->args.follow && search->has_begun && !rw_run_is_over(search->run))
         forget_deleted_topics(search);
@@ -242,6 +290,10 @@ static void proceed(struct rw_search *search)
     rw_account_leave(outer);
     if (search->spread)
         rw_spread_end(search);
+    if (search->subqueries)
+        rw_subqueries_end(search->subqueries);
+    if (search->context)
+        rw_context_end(search->context);
     if (search->away == 0 && search->is_silent)
         free_search(search);
 }
@@ -322,38 +374,91 @@ static int open_account(struct rw_search *search, struct rw_err *err)
     return search->memory.account ? RW_OK : rw_err_set(err, RW_E_NOMEM, "out of memory");
 }
 
+static struct rw_run_args run_args_of(const struct rw_search *search, const struct rw_query *q)
+{
+    struct rw_shard *s = search->shard;
+    struct rw_search_engine *e = rw_search_engine_of(s);
+    return (struct rw_run_args){.env = s->env,
+                                .cache = e->cache,
+                                .store = rw_partitions_disk_full(s) ? NULL : e->store,
+                                .tasks_max = tasks_max(s),
+                                .page_rows = PAGE_ROWS,
+                                .memory_bytes = table_bytes(s, q, search->args.follow),
+                                .follow = search->args.follow,
+                                .no_cache = search->args.no_cache,
+                                .no_index = search->args.no_index,
+                                .is_share = search->scope == RW_SEARCH_SHARE,
+                                .position = search->args.position,
+                                .schemas = &e->schemas};
+}
+
+/* One that merges inner searches cannot begin again when it is refused memory. */
+static void note_begin(struct rw_search *search, bool has_inner_searches)
+{
+    search->has_begun = search->memory.has_handed_out = has_inner_searches;
+    rw_search_set_ceiling(search);
+}
+
+/* A broker of an earlier release asks its shares for the context in their partitions. */
+static bool has_context_of_streams(const struct rw_query *q, enum rw_search_scope scope)
+{
+    return (q->before || q->after) && q->context == RW_CONTEXT_OF_STREAM &&
+           scope != RW_SEARCH_SHARE;
+}
+
+/* Hands the waiting query to a run. */
+static int prepare_run(struct rw_search *search, struct rw_err *err)
+{
+    struct rw_query *q = search->waiting_query;
+    const struct rw_run_args args = run_args_of(search, q);
+    int rc = RW_OK;
+    if (has_context_of_streams(q, search->scope))
+        rc = rw_context_new(search, q, &search->context, err);
+    else if (search->scope == RW_SEARCH_SPREAD &&
+             !(search->spread = rw_spread_new(q, &search->args)))
+        rc = rw_err_set(err, RW_E_NOMEM, "out of memory");
+    if (rc || (rc = rw_run_new_for(q, &args, &search->run, err)) != RW_OK)
+        return rc;
+    search->waiting_query = NULL;
+    note_begin(search, search->context);
+    return RW_OK;
+}
+
+static int prepare_subqueries(struct rw_search *search, struct rw_err *err)
+{
+    if (search->args.follow)
+        return rw_err_set(err, RW_E_INVAL,
+                          "a query with a subquery cannot be followed, because the subquery's "
+                          "values would become outdated");
+    const struct rw_run_args args = run_args_of(search, search->waiting_query);
+    search->subqueries = rw_subqueries_new(search, search->waiting_query);
+    struct rw_query *idle = search->subqueries ? rw_query_new() : NULL;
+    if (!idle)
+        return rw_err_set(err, RW_E_NOMEM, "out of memory");
+    note_begin(search, true);
+    return rw_run_new(idle, &args, &search->run, err);
+}
+
 int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw_query *take_query,
                        const struct rw_search_args *args, struct rw_search **ret_search,
                        struct rw_err *ret_err)
 {
     int rc = check_room(s, ret_err);
+    if (!rc && has_context_of_streams(take_query, scope))
+        rc = rw_context_choose_topics(s, args->who, take_query, ret_err);
     if (!rc && scope != RW_SEARCH_SHARE)
         rc = rw_search_cover_routes(s, args->who, take_query, ret_err);
     struct rw_search *search = rc ? NULL : rw_alloc(sizeof(*search));
-    struct rw_search_spread *spread =
-        search && scope == RW_SEARCH_SPREAD ? rw_spread_new(take_query, args) : NULL;
-    if (!search || (scope == RW_SEARCH_SPREAD && !spread)) {
-        rw_free(search);
+    if (!search) {
         rw_query_free(take_query);
         return rc ? rc : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     }
     struct rw_search_engine *e = rw_search_engine_of(s);
-    const struct rw_run_args run_args = {.env = s->env,
-                                         .cache = e->cache,
-                                         .store = rw_partitions_disk_full(s) ? NULL : e->store,
-                                         .tasks_max = tasks_max(s),
-                                         .page_rows = PAGE_ROWS,
-                                         .memory_bytes = table_bytes(s, take_query, args->follow),
-                                         .follow = args->follow,
-                                         .no_cache = args->no_cache,
-                                         .no_index = args->no_index,
-                                         .is_share = scope == RW_SEARCH_SHARE,
-                                         .position = args->position,
-                                         .schemas = &e->schemas};
     *search = (struct rw_search){.shard = s,
                                  .args = *args,
                                  .has_rows = take_query->kind == RW_QUERY_ROWS,
-                                 .spread = spread,
+                                 .scope = scope,
+                                 .waiting_query = take_query,
                                  .n_by = take_query->kind == RW_QUERY_GROUPS ? take_query->n_by : 0,
                                  .tick.fire = search_ticked,
                                  .may_gather = true};
@@ -362,16 +467,15 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
         search->reading.routes = rw_routes_seen_now(s, args->who, take_query);
     if (!rc)
         rc = open_account(search, ret_err);
-    if (rc)
-        rw_query_free(take_query);
-    if (rc || (rc = rw_run_new(take_query, &run_args, &search->run, ret_err)) != RW_OK) {
-        rw_reading_deinit(&search->reading);
+    if (!rc)
+        rc = rw_subquery_next(take_query->filter) ? prepare_subqueries(search, ret_err)
+                                                  : prepare_run(search, ret_err);
+    if (rc) {
+        free_parts(search);
         rw_account_unref(search->memory.account);
-        rw_spread_free(spread);
         rw_free(search);
         return rc;
     }
-    rw_search_set_ceiling(search);
     rw_list_init(&search->gets);
     rw_list_push(&e->searches, &search->link);
     e->n_searches++;
@@ -391,6 +495,19 @@ int rw_search_start(struct rw_shard *s, struct rw_query *take_query,
         rw_search_start_as(s, settings(s)->is_clustered ? RW_SEARCH_SPREAD : RW_SEARCH_NODE,
                            take_query, args, ret_search, ret_err);
     rw_account_leave(outer);
+    return rc;
+}
+
+int rw_search_start_inner(struct rw_search *outer, struct rw_query *take_query,
+                          struct rw_search_args args, struct rw_search **ret_search,
+                          struct rw_err *ret_err)
+{
+    args.who = &outer->reading.who;
+    args.no_cache = outer->args.no_cache;
+    args.no_index = outer->args.no_index;
+    const int rc = rw_search_start(outer->shard, take_query, &args, ret_search, ret_err);
+    if (!rc)
+        (*ret_search)->reading.time = (struct rw_limit){0}; /* the outer one counts it */
     return rc;
 }
 

@@ -129,7 +129,7 @@ static const struct rw_err *first_failure(const struct rw_search *search)
 {
     const struct rw_leaders *all = &search->spread->leaders;
     for (size_t i = 0; i < all->n; i++) {
-        const struct rw_subquery *l = all->at[i];
+        const struct rw_leader_share *l = all->at[i];
         const bool is_damaged = l->err.code == RW_E_CORRUPT;
         if (is_damaged ? search->args.follow && l->position.n <= 0 : l->err.code != RW_OK)
             return &l->err;
@@ -151,7 +151,7 @@ static void finish_merging(struct rw_search *search)
 {
     struct rw_search_spread *x = search->spread;
     for (size_t i = 0; i < x->leaders.n; i++) {
-        struct rw_subquery *l = x->leaders.at[i];
+        struct rw_leader_share *l = x->leaders.at[i];
         if (l->err.code)
             rw_run_note_damage(search->run, &l->err);
         if (l->totals.n > 0)

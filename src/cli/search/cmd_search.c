@@ -42,7 +42,8 @@ static void compose_query(struct rw_cli *cli, struct rw_buf *text)
     for (int i = 0; i < rw_cli_operand_count(cli); i++)
         rw_buf_printf(text, "%s%s", i ? " " : "", rw_cli_operand(cli, i));
     if (before || after)
-        rw_buf_printf(text, " | context %" PRId64 " %" PRId64, before, after);
+        rw_buf_printf(text, " | context %s%" PRId64 " %" PRId64,
+                      rw_cli_has(cli, "partition-context") ? "partition " : "", before, after);
     if (rw_cli_has(cli, "count"))
         rw_buf_add_str(text, " | count");
     if (rw_cli_int(cli, "num", 0))
@@ -59,6 +60,8 @@ static int add_query(struct command *c)
         rw_query_parse(rw_str(rw_buf_cstr(&text)), rw_wall_ms(rw_os_env()->clock), &c->query, &err);
     if (!rc && rw_cli_has(c->cli, "since"))
         c->query->from_ms = 0; /* the broker reads the option; a rate only needs there to be one */
+    if (!rc)
+        rw_subqueries_assume_empty(c->query);
     if (rc || rw_plan_init(&c->plan, c->query, NULL, &err)) {
         exit_code = rw_cli_usage(c->cli, "%s, in: %.200s", err.text, rw_buf_cstr(&text));
     } else if (c->query->kind == RW_QUERY_ROWS && c->query->limit < 0 &&
@@ -229,6 +232,8 @@ static int read_message(struct command *c, struct rw_str line, struct rw_err *er
         rw_search_print_record(&c->printer, &c->held);
     else if (rw_str_is(type, "group"))
         rw_search_print_group(&c->printer);
+    else if (rw_str_is(type, "gap"))
+        rw_buf_add_str(&c->held, "--\n");
     else if (rw_str_is(type, "progress"))
         show_progress(c);
     else if (rw_str_is(type, "position"))
@@ -374,9 +379,11 @@ static const struct rw_option options[] = {
     {"follow", 'f', RW_OPT_FLAG, NULL, "print the last 10 (or -n) matches, then follow new ones",
      NULL},
     {"count", 'c', RW_OPT_FLAG, NULL, "print only how many lines match", NULL},
-    {"context", 'C', RW_OPT_INT, "N", "also N lines written before and after each match", NULL},
-    {"before", 'B', RW_OPT_INT, "N", "also N lines written before each match", NULL},
-    {"after", 'A', RW_OPT_INT, "N", "also N lines written after each match", NULL},
+    {"context", 'C', RW_OPT_INT, "N", "also N lines of its stream around each match", NULL},
+    {"before", 'B', RW_OPT_INT, "N", "also N lines of its stream before each match", NULL},
+    {"after", 'A', RW_OPT_INT, "N", "also N lines of its stream after each match", NULL},
+    {"partition-context", 0, RW_OPT_FLAG, NULL,
+     "take those lines from its partition, of any stream", NULL},
     {"long", 'l', RW_OPT_FLAG, NULL, "include time, level and offset, as on a terminal", NULL},
     {"csv", 0, RW_OPT_FLAG, NULL, "print CSV for a spreadsheet", NULL},
     {"explain", 0, RW_OPT_FLAG, NULL, "report on standard error what was read and skipped", NULL},
@@ -407,13 +414,15 @@ const struct rw_command rw_cmd_search = {
         "    status:>=500  took:>1.5s              numbers, durations, sizes\n"
         "    level:>=warn                          trace debug info warn error ...\n"
         "    _time:15m  _time:[2026-01-31, now)    times without a zone are UTC\n"
+        "    id:in(level:error | fields id)        has a value that a subquery finds\n"
         "    a OR b  NOT a  -a  (a OR b) c\n"
         "    | count by _time:5m, host             also: top 5 host, uniq host\n"
         "    | stats by (path) avg(took), quantile(0.99, took) as slow\n"
         "    | sort by took desc | limit 10 | fields _time, path\n"
         "    | extract \"took <ms> ms\" | filter ms:>100\n"
         "    | context entry                       with the rest of a stack trace\n\n"
-        "Fields come from headers, JSON, logfmt, syslog and access logs. Write -- before a query "
+        "Fields come from headers, JSON, logfmt, syslog and access logs. A stream is the lines of "
+        "one host, service and container. Write -- before a query "
         "that begins with a dash.\n\n"
         "The broker must allow searches (rollway.http.search), as rollway dev does. If it requires "
         "a token, set $ROLLWAY_HTTP_TOKEN; for a broker on localhost, $ROLLWAY_LOCAL_TOKEN_FILE "

@@ -216,7 +216,7 @@ static void put_field(struct rw_search_printer *p, struct rw_str value, struct r
 static void put_row(struct rw_search_printer *p, const struct row *r, struct rw_buf *out)
 {
     const struct rw_query *q = p->plan->query;
-    if (q->before || q->after)
+    if ((q->before || q->after) && q->context == RW_CONTEXT_OF_PARTITION)
         put_separator(p, r, out);
     if (p->is_long)
         put_prefix(p, r, out);

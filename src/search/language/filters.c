@@ -4,7 +4,7 @@
  *   one    = ("NOT" | "-" | "!") one | selector | condition | [name ":"] value
  *   value  = "(" any ")" | ["!"] "~" regex | ["!"] "=" text ["*"] | order text | ["*"] text ["*"]
  *          | "in(" text { "," text } ")" | "[" number ("," | "TO") number ("]" | ")")
- *          | function "(" text { "," text } ")"
+ *          | "in(" any { "|" pipe } ")" | function "(" text { "," text } ")"
  *
  * Beside a bare word, operators are upper case only, so `file not found` is three words.
  */
@@ -429,7 +429,7 @@ static void parse_value(struct rw_parser *p, struct rw_filter *parent, struct rw
             rw_parser_fail(p, where, "expected a regular expression in quotes");
         add_filter(p, parent, f);
     } else if (field.n > 0 && (rw_parser_take(p, "in(") || rw_parser_take(p, "IN("))) {
-        parse_list(p, parent, field);
+        (rw_parser_at_subquery(p) ? rw_parse_subquery : parse_list)(p, parent, field);
     } else if (!parse_range(p, parent, field) && !parse_function(p, parent, field)) {
         parse_text(p, parent, field, field.n > 0 && rw_parser_take(p, "="));
     }
@@ -691,6 +691,7 @@ static bool parse_spaced_field(struct rw_parser *p, struct rw_filter *parent)
         return false;
     parse_value(&as_text, &text, none);
     p->at = as_field.at;
+    p->subqueries = as_field.subqueries;
     struct rw_filter *any = add_operator(p, parent, RW_FILTER_OR);
     add_exists(p, add_filter(p, any, field), name);
     if (as_text.err.code == RW_E_NOMEM)

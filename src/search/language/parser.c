@@ -123,6 +123,13 @@ struct rw_str rw_parser_text(struct rw_parser *p, const char *stops)
     return rw_parser_got(p, room) ? rw_text_decode(text, room) : text;
 }
 
+void rw_parse_filters_and_pipes(struct rw_parser *p)
+{
+    rw_parse_filters(p, p->query->filter);
+    while (rw_parser_sign(p, "|"))
+        rw_parse_pipe(p);
+}
+
 int rw_query_parse(struct rw_str text, int64_t now_ms, struct rw_query **ret_query,
                    struct rw_err *ret_err)
 {
@@ -136,9 +143,7 @@ int rw_query_parse(struct rw_str text, int64_t now_ms, struct rw_query **ret_que
     }
     text = rw_parser_plain_blanks(text, false, room);
     struct rw_parser p = {text.p, text.p, text.p + text.n, .query = q, .now_ms = now_ms};
-    rw_parse_filters(&p, q->filter);
-    while (rw_parser_sign(&p, "|"))
-        rw_parse_pipe(&p);
+    rw_parse_filters_and_pipes(&p);
     if (rw_parser_peek(&p))
         rw_parser_fail(&p, p.at,
                        *p.at == ')' ? "this bracket was not opened" : "expected | or the end");

@@ -11,6 +11,7 @@ struct rw_parser {
     struct rw_query *query;
     int64_t now_ms;
     int depth;
+    int subquery_depth, subqueries;
     const char *operand; /* what follows the last operator */
     bool after_word;     /* the last filter was a bare word */
     bool is_translation; /* the text comes from rw_parser_translate() */
@@ -34,6 +35,9 @@ struct rw_str rw_parser_text(struct rw_parser *p, const char *stops);
 /* The same, but backslashes are kept for a regular expression. */
 struct rw_str rw_parser_pattern(struct rw_parser *p, const char *stops);
 
+/* Up to the end, or to a bracket that it has not opened. */
+void rw_parse_filters_and_pipes(struct rw_parser *p);
+
 /* spelling.c. With a blank for each of Unicode's others, and without what is invisible. `out` has
  * room for the text and a NUL. */
 struct rw_str rw_parser_plain_blanks(struct rw_str text, bool in_quotes_too, char *out);
@@ -54,5 +58,8 @@ const char *rw_parser_other_language(struct rw_str query);
 void rw_parse_time_range(struct rw_parser *p, struct rw_filter *parent, unsigned order);
 /* Whether a time that was read at `where` may be used. It fails for what is likely months. */
 bool rw_parser_accepts_time(struct rw_parser *p, const char *where, enum rw_typed reading);
+/* subquery.c: what follows "in(". */
+bool rw_parser_at_subquery(const struct rw_parser *p);
+void rw_parse_subquery(struct rw_parser *p, struct rw_filter *parent, struct rw_str field);
 /* pipes.c: what follows a "|". */
 void rw_parse_pipe(struct rw_parser *p);

@@ -203,7 +203,7 @@ static void parse_sort(struct rw_parser *p)
 
 static void parse_limit(struct rw_parser *p)
 {
-    int64_t limit = strchr("|", rw_parser_peek(p)) ? TOP_DEFAULT : parse_integer(p);
+    int64_t limit = strchr("|)", rw_parser_peek(p)) ? TOP_DEFAULT : parse_integer(p);
     if (p->query->limit < 0 || limit < p->query->limit)
         p->query->limit = limit;
 }
@@ -218,6 +218,9 @@ static void parse_context(struct rw_parser *p)
 {
     const char *where = p->at;
     p->query->entry_only = rw_parser_keyword(p, "entry");
+    p->query->context = p->query->entry_only || rw_parser_keyword(p, "partition")
+                            ? RW_CONTEXT_OF_PARTITION
+                            : RW_CONTEXT_OF_STREAM;
     int64_t before = p->query->entry_only ? ENTRY_LINES_MAX : parse_integer(p);
     int64_t after = rw_text_is_digit(rw_parser_peek(p)) ? parse_integer(p) : before;
     if (before > RW_QUERY_CONTEXT_MAX || after > RW_QUERY_CONTEXT_MAX)

@@ -58,7 +58,8 @@ static bool make_key(struct rw_task *t, const struct rw_piece *p)
 {
     const struct rw_search_plan *plan = &t->run->plan;
     struct rw_source_key room;
-    if (t->run->args.no_cache || plan->query->stage ||
+    enum { KEY_BYTES_MAX = 512 << 10 }; /* the values of a subquery would fill the caches */
+    if (t->run->args.no_cache || plan->query->stage || plan->result_key.n > KEY_BYTES_MAX ||
         (t->source.log && !rw_log_is_contiguous(t->source.log)))
         return false;
     const int has_schemas = rw_detect_schemas(&t->source);

@@ -48,26 +48,35 @@ static int prepare(struct rw_run *run, struct rw_err *err)
     return RW_OK;
 }
 
-int rw_run_new(struct rw_query *take_query, const struct rw_run_args *args, struct rw_run **ret_run,
-               struct rw_err *ret_err)
+int rw_run_new_for(struct rw_query *query, const struct rw_run_args *args, struct rw_run **ret_run,
+                   struct rw_err *ret_err)
 {
     struct rw_run *run = rw_alloc(sizeof(*run));
-    if (!run) {
-        rw_query_free(take_query);
+    if (!run)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    }
     *run = (struct rw_run){.args = *args,
-                           .query = take_query,
+                           .query = query,
                            .started_ms = rw_wall_ms(args->env->clock),
                            .started_us = rw_mono_us(args->env->clock),
                            .cursor = RW_RANK_FIRST,
                            .pieces_per_task = RW_TASK_PIECES_MAX};
     rw_search_record_init(&run->record);
     int rc = prepare(run, ret_err);
-    if (rc)
+    if (rc) {
+        run->query = NULL;
         rw_run_free(run);
-    else
-        *ret_run = run;
+        return rc;
+    }
+    *ret_run = run;
+    return RW_OK;
+}
+
+int rw_run_new(struct rw_query *take_query, const struct rw_run_args *args, struct rw_run **ret_run,
+               struct rw_err *ret_err)
+{
+    const int rc = rw_run_new_for(take_query, args, ret_run, ret_err);
+    if (rc)
+        rw_query_free(take_query);
     return rc;
 }
 
@@ -535,8 +544,36 @@ const struct rw_search_group *rw_run_groups(const struct rw_run *run, size_t *re
     return run->groups;
 }
 
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+void rw_run_add_doubts(struct rw_run *run, const struct rw_search_progress *of_subquery)
+{
+    run->inner_held_back = larger(run->inner_held_back, of_subquery->records_held_back);
+    run->inner_undecoded = larger(run->inner_undecoded, of_subquery->records_undecoded);
+}
+
+void rw_run_replace(struct rw_run *run, const struct rw_run *earlier)
+{
+    run->started_us = earlier->started_us;
+    run->inner_held_back = earlier->inner_held_back;
+    run->inner_undecoded = earlier->inner_undecoded;
+}
+
+void rw_run_count_matches(struct rw_run *run, uint64_t n)
+{
+    run->progress.matches += n;
+}
+
 const struct rw_search_progress *rw_run_progress(struct rw_run *run)
 {
+    struct rw_search_progress *p = &run->progress;
+    if (run->phase == RW_RUN_OVER) {
+        p->records_held_back = larger(p->records_held_back, run->inner_held_back);
+        p->records_undecoded = larger(p->records_undecoded, run->inner_undecoded);
+    }
     run->progress.elapsed_us = (uint64_t)(rw_mono_us(run->args.env->clock) - run->started_us);
     return &run->progress;
 }

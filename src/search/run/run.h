@@ -43,6 +43,9 @@ struct rw_run_partition {
 /* Takes the query, also when it fails. */
 RW_MUST int rw_run_new(struct rw_query *take_query, const struct rw_run_args *args,
                        struct rw_run **ret_run, struct rw_err *ret_err);
+/* The same, but it takes the query only when it succeeds. */
+RW_MUST int rw_run_new_for(struct rw_query *query, const struct rw_run_args *args,
+                           struct rw_run **ret_run, struct rw_err *ret_err);
 /* No task may be out. NULL is fine. */
 void rw_run_free(struct rw_run *run);
 
@@ -99,5 +102,11 @@ const struct rw_err *rw_run_error(const struct rw_run *run);
 const struct rw_search_group *rw_run_groups(const struct rw_run *run, size_t *ret_n);
 
 const struct rw_search_progress *rw_run_progress(struct rw_run *run);
+/* What a subquery has not seen may be missing from the result, so the progress reports it too. */
+void rw_run_add_doubts(struct rw_run *run, const struct rw_search_progress *of_subquery);
+/* It goes on with the elapsed time and the doubts of the run that has waited for subqueries. */
+void rw_run_replace(struct rw_run *run, const struct rw_run *earlier);
+/* For rows that are handed out in its name. */
+void rw_run_count_matches(struct rw_run *run, uint64_t n);
 void rw_search_progress_add(struct rw_search_progress *sum, const struct rw_search_progress *more);
 void rw_run_explain(struct rw_run *run, struct rw_buf *out);

@@ -165,6 +165,7 @@ struct rw_run {
     enum rw_run_phase phase;
     struct rw_err err, damage;
     struct rw_search_progress progress;
+    uint64_t inner_held_back, inner_undecoded; /* the most that a subquery has reported */
     struct rw_matcher *matcher;
     struct rw_search_record record;
     struct rw_target **targets;

@@ -28,7 +28,7 @@ static void numbers_of_a_search_stay(void **state)
 {
     (void)state;
     COUNT_UP(RW_FILTER_AND, RW_FILTER_OR, RW_FILTER_NOT, RW_FILTER_TEXT, RW_FILTER_REGEX,
-             RW_FILTER_COMPARE);
+             RW_FILTER_COMPARE, RW_FILTER_IN);
     COUNT_UP(RW_EDGE_ANYWHERE, RW_EDGE_WORD, RW_EDGE_VALUE, RW_EDGE_NUMBER);
     COUNT_UP(0, RW_LESS, RW_EQUAL, 3, RW_GREATER);
     COUNT_UP(RW_STAT_COUNT, RW_STAT_RATE, RW_STAT_SUM, RW_STAT_AVG, RW_STAT_MIN, RW_STAT_MAX,
@@ -74,7 +74,7 @@ static void an_unknown_number_is_refused(void **state)
     assert_int_equal(travel(q), RW_OK);
     struct rw_filter *word = q->filter->child;
     const struct rw_filter known = *word;
-    word->kind = RW_FILTER_COMPARE + 1;
+    word->kind = RW_FILTER_IN + 1;
     assert_int_equal(travel(q), RW_E_INVAL);
     *word = known;
     word->right = RW_EDGE_NUMBER + 1;

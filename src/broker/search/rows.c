@@ -1,5 +1,5 @@
 /* Deep copies of rows. */
-#include "broker/query/rows.h"
+#include "broker/search/rows.h"
 
 static bool copy_bytes(struct rw_arena *arena, struct rw_slice *bytes)
 {
