@@ -5,7 +5,7 @@
  * lower case. Other scripts (Chinese, Thai, Arabic) join words without blanks, so have no edges.
  * Folding never changes a character's length, so positions in folded text are those of the text.
  *
- * Index files depend on both rules: a change needs a new RW_STRIPE_VERSION.
+ * Index files depend on both rules: a change needs new layout numbers (index/stripe.c).
  */
 #pragma once
 

@@ -15,6 +15,7 @@
 
 enum { SECTIONS_AT = 80, CRC_AT = SECTIONS_AT + 8 * RW_SECTIONS, HEADER_SIZE = CRC_AT + 4 };
 
+/* Terms of every version are used for plain words, so other rules for them need other layouts. */
 enum { VERSION_AT = 8, LAYOUT_AT = 10, LAYOUT_WITHOUT_NOTES = 6, LAYOUT_WITH_NOTES = 7 };
 
 enum { NOTES_AT = HEADER_SIZE + 4, NOTES_BYTES_MAX = 64 << 10 };

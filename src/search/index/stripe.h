@@ -10,7 +10,8 @@
 #define RW_STRIPE_SUFFIX ".search"
 
 /* It is raised when fields or levels are read differently, or stored differently. A file of another
- * version is rebuilt. An object cannot be, and then serves only for times and words. */
+ * version is rebuilt. An object cannot be, and then serves only for times and for filters that need
+ * no parser. */
 enum { RW_STRIPE_VERSION = 11 };
 
 enum rw_section {

@@ -38,6 +38,12 @@ void rw_piece_free_spans(struct rw_piece *p)
 
 /* ---- words and times ---- */
 
+/* Terms are also taken from decoded field values, which another parser may not have found. */
+static const struct rw_filter *words_to_look_up(const struct rw_sieve *s)
+{
+    return s->is_foreign ? s->plan->compiled->required_unparsed : s->plan->required;
+}
+
 static struct rw_granule_set with_words(struct rw_sieve *s)
 {
     struct rw_task *t = s->task;
@@ -47,7 +53,8 @@ static struct rw_granule_set with_words(struct rw_sieve *s)
     rw_source_key(&room, &t->source, RW_CACHE_POSTINGS, h->from, h->to, h->crc);
     rw_buf_clear(&t->packed);
     rw_buf_add(&t->packed, room.bytes, sizeof(room.bytes));
-    rw_buf_add(&t->packed, s->plan->required_key.p, s->plan->required_key.n);
+    const struct rw_buf *words = s->is_foreign ? &s->plan->unparsed_key : &s->plan->required_key;
+    rw_buf_add(&t->packed, words->p, words->n);
     const bool use_cache = !t->run->args.no_cache && !t->packed.failed;
     struct rw_cached *cached =
         use_cache ? rw_cache_get(t->source.cache, rw_packed(&t->packed)) : NULL;
@@ -56,7 +63,7 @@ static struct rw_granule_set with_words(struct rw_sieve *s)
         rw_cached_release(cached);
         return found;
     }
-    found = rw_candidates_find(&t->candidates, &s->stripe, s->plan->required);
+    found = rw_candidates_find(&t->candidates, &s->stripe, words_to_look_up(s));
     if (use_cache && t->candidates.was_costly && !s->stripe.code)
         rw_cache_put(t->source.cache, rw_packed(&t->packed), rw_slice(&found, sizeof(found)), 0);
     return found;
@@ -69,7 +76,7 @@ static struct rw_granule_set find_candidates(struct rw_sieve *s)
     if (h->min_ms < s->plan->min_ms || h->max_ms > s->plan->max_ms)
         left = rw_time_tree_find(&s->stripe, s->plan->min_ms, s->plan->max_ms);
     const unsigned in_time = rw_granule_set_count(&left);
-    if (in_time && s->plan->required) {
+    if (in_time && words_to_look_up(s)) {
         const struct rw_granule_set found = with_words(s);
         rw_granule_set_intersect(&left, &found);
     }

@@ -290,7 +290,8 @@ static void the_index_of_a_frozen_object_is_used(void **state)
     /* Its levels, labels and fields are those of an older parser. */
     const uint64_t records = rig.progress.matches;
     static const char *const derived[] = {"| count by level", "| count by service_name",
-                                          "-level:fatal | count"};
+                                          "-level:fatal | count", "new_field:=unindexed | count",
+                                          "new_field:~\"unindexed\" | count"};
     for (size_t i = 0; i < RW_COUNT(derived); i++) {
         answer(derived[i]);
         assert_int_equal(rig.progress.records_scanned, records);
