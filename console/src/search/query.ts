@@ -1,10 +1,21 @@
 // Composes queries. Text from logs is always quoted, so it never becomes syntax.
 
-const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|(?<!\w)'(?:\\.|[^'\\])*'|\|\|?|[^"'`|]+|./gs;
+const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|(?<!\w)'(?:\\.|[^'\\])*'|\|\|?|[^"'`|()[\]]+|./gs;
+
+/** The first bar that is not within a subquery. A range may open with [ and close with ). */
+function startOfPipes(query: string) {
+  const open: boolean[] = [];
+  for (const { 0: token, index = 0 } of query.matchAll(TOKEN)) {
+    if (token === "|" && !open.includes(true)) return index;
+    if (token === "(" || token === "[") open.push(/\bin$/i.test(query.slice(0, index)));
+    if (token === ")" || token === "]") open.pop();
+  }
+  return query.length;
+}
 
 /** The filters of a query, and its pipes. */
 export function split(query: string): [string, string] {
-  const at = [...query.matchAll(TOKEN)].find((token) => token[0] === "|")?.index ?? query.length;
+  const at = startOfPipes(query);
   return [query.slice(0, at).trim() || "*", query.slice(at)];
 }
 

@@ -255,7 +255,7 @@ static void start_finder(struct rw_context *x)
         rw_run_position(x->search->run, &position);
         args.position = rw_text_of(rw_packed(&position));
     }
-    if (!position.failed && copy_query(x->search->shard, x->query, &q, &err) == RW_OK) {
+    if (!position.failed && copy_query(x->search->shard, x->query, &q, &err) == RW_OK && q) {
         q->before = q->after = 0;
         q->only_fields = false;
     }
