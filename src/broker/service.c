@@ -133,6 +133,7 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     s->conns->users_seen = rw_access_changes(s);
     rw_routes_metadata_changed(s);
     rw_masks_metadata_changed(s, delta);
+    rw_search_metadata_changed(s, delta);
     rw_cells_metadata_changed(s, delta);
     rw_ruler_follow_image(s);
     rw_schemas_follow_image(s);

@@ -3,7 +3,6 @@
 
 #include "search/decoding.h"
 #include "search/record.h"
-#include "line/routed_label.h"
 #include "line/text.h"
 
 bool rw_detect_by_name(struct rw_str topic)
@@ -37,8 +36,7 @@ static bool is_timed_text(struct rw_str line)
 static bool is_log_line(struct rw_search_record *r)
 {
     return rw_search_record_level(r) != RW_SEARCH_UNKNOWN || is_timed_text(r->line) ||
-           rw_search_record_get(r, RW_STR_LIT("@timestamp")).n > 0 ||
-           rw_search_record_label(r, RW_STR_LIT(RW_LINE_ROUTED_LABEL)).n > 0;
+           rw_search_record_get(r, RW_STR_LIT("@timestamp")).n > 0;
 }
 
 struct tally {

@@ -120,10 +120,16 @@ def _():
     wanted = write({}, "")
     c = Collector(b, here("logs"), env={"ROLLWAY_COMMAND_CONFIG": login,
                                         "ROLLWAY_BROKERS": f"{b.host}:{b.port}"})
-    c.says("lines wait in the spool.*shop")
-    same(0, b.end("shop"))
+    c.says("routed to shop wait in the spool")
+    until(lambda: stored(b) == {**wanted, "shop": []}, lambda: stored(b))
     b.allow("allow ann write topic shop")
     until(lambda: stored(b) == wanted, lambda: stored(b))
+    b.delete("debug")
+    write(wanted, "more")
+    c.says("routed to debug wait in the spool")
+    until(lambda: values(b, "errors") == wanted["errors"], c.log)
+    b.create("debug")
+    until(lambda: values(b, "debug") == wanted["debug"][1:], c.log)
     c.stop()
 
 

@@ -224,14 +224,21 @@ def _():
         error, why = b.alter(OF_TOPIC, "logs", ("rollway.routes", SET, text))
         assert error == "INVALID_CONFIG" and words in why, (text, why)
     b.rollway("topic", "routes", "logs", "* -> missing", status=5)
+    b.create("table", cleanup_policy="compact")
+    b.rollway("topic", "routes", "logs", "* -> table", status=1)
     same(len(ROUTES), len(routes()))
     same(([], []), (routes("--clear"), routes()))
 
 
 @scenario("a topic of logs starts a segment after a tenth of its retention, unless an age is set")
 def _():
-    def segments(broker, topic, **keys):
+    def segments(broker, topic, is_routed=False, **keys):
         broker.create(topic, retention_ms=3 * DAY_MS, **keys)
+        if is_routed:
+            mark = "rollway.search.detected"
+            until(lambda: b.describe(OF_TOPIC, topic, [mark])[1][mark]["value"] == "true", "no mark")
+            b.stop()  # every shard then has the mark
+            b.start()
         for hours in 20, 14, 12, 6, 0:
             broker.produce(topic, 0, batch([b"x"], timestamps=[now - hours * 3600000]))
         return len(broker.segments(topic))
@@ -240,6 +247,8 @@ def _():
     same(3, segments(b, "app-logs"))
     same(3, segments(b, "indexed", rollway_search="on"))
     same(1, segments(b, "orders"))
+    b.configure("app-logs", rollway_routes="level:debug -> routed")
+    same(3, segments(b, "routed", is_routed=True))
     same(1, segments(b, "own-logs", segment_ms=7 * DAY_MS))
     same(1, segments(Web("log.roll.hours=168"), "app-logs"))
 

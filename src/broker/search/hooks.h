@@ -3,6 +3,7 @@
 
 #include "broker/partition/store.h"
 
+struct rw_meta_delta;
 struct rw_schema_finder;
 struct rw_search_engine;
 struct rw_terms;
@@ -14,6 +15,7 @@ void rw_search_engine_free(struct rw_search_engine *e); /* NULL is fine */
 void rw_search_engine_stop(struct rw_shard *s);
 /* On each shard, last: drained() follows when no message or job of a search is under way. */
 void rw_search_engine_drain(struct rw_shard *s, void (*drained)(struct rw_shard *s));
+void rw_search_metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta);
 void rw_search_engine_measure(struct rw_shard *s, struct rw_metrics *sum);
 
 /* For struct rw_pack_log_args. */

@@ -3,10 +3,50 @@
 
 #include "base/assert.h"
 #include "broker/partition/partitions.h"
+#include "config/log_topics.h"
+#include "ingest/router.h"
+#include "meta/guards.h"
 #include "meta/log_topics.h"
+#include "meta/routing.h"
 #include "wire/error.h"
 
 enum { TOPICS_AT_ONCE = 128, RETRY_US = 10000000 };
+
+/* Returns the new count. */
+static size_t add_once(struct rw_uuid ids[TOPICS_AT_ONCE], size_t n, struct rw_uuid id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (rw_uuid_eq(ids[i], id))
+            return n;
+    if (n < TOPICS_AT_ONCE)
+        ids[n++] = id;
+    return n;
+}
+
+static bool lacks_mark(const struct rw_shard *s, const struct rw_meta_topic *t)
+{
+    struct rw_topic_config config;
+    return t && rw_topic_config_of(s->config, t, &config) == RW_OK &&
+           rw_topic_may_be_searched(t->name, &config, false) && !rw_topic_holds_logs(t, &config);
+}
+
+static size_t add_routed(const struct rw_shard *s, struct rw_uuid ids[TOPICS_AT_ONCE], size_t n)
+{
+    const struct rw_meta_topic *named;
+    for (size_t at = 0; (named = rw_map_next(&s->view->meta.by_name, &at));) {
+        if (rw_topic_routes(named).n <= 0)
+            continue;
+        const struct rw_route_topics to =
+            rw_route_topics_of(rw_topic_routes(named), rw_str(named->name));
+        for (int i = 0; i <= to.n; i++) {
+            const struct rw_meta_topic *t =
+                i == 0 ? named : rw_meta_topic(&s->view->meta, to.names[i - 1]);
+            if (lacks_mark(s, t))
+                n = add_once(ids, n, t->id);
+        }
+    }
+    return n;
+}
 
 /* Returns how many. A verdict that is stored leaves the memory, so that a topic whose mark is
  * deleted is judged anew. */
@@ -21,11 +61,7 @@ static size_t list_unmarked(struct rw_shard *s, struct rw_uuid ids[TOPICS_AT_ONC
             p->search.is_logs = false;
             p->search.judged_end = 0;
         } else if (t) {
-            size_t i = 0;
-            while (i < n && !rw_uuid_eq(ids[i], t->id))
-                i++;
-            if (i == n)
-                ids[n++] = t->id;
+            n = add_once(ids, n, t->id);
         }
     }
     return n;
@@ -65,7 +101,9 @@ static void ask_controller(struct rw_timer *timer)
     struct rw_marker *m = RW_CONTAINER(timer, struct rw_marker, timer);
     struct rw_uuid ids[TOPICS_AT_ONCE];
     RW_ASSERT(!m->is_asking && !m->is_stopped);
-    const size_t n = list_unmarked(m->shard, ids);
+    size_t n = list_unmarked(m->shard, ids);
+    if (m->has_seen_routes)
+        n = add_routed(m->shard, ids, n);
     if (n == 0)
         return;
     m->edits = (struct rw_own_edits){0};
@@ -82,12 +120,36 @@ static void ask_controller(struct rw_timer *timer)
     rw_own_edits_send(m->shard, &m->edits, &m->arena, controller_answered);
 }
 
-void rw_marker_wake(struct rw_marker *m)
+static void wake_in(struct rw_marker *m, int64_t us)
 {
     if (m->is_asking || m->is_stopped || m->timer.armed)
         return;
     m->timer.fire = ask_controller;
-    rw_timer_start_in(m->shard->loop, &m->timer, 0);
+    rw_timer_start_in(m->shard->loop, &m->timer, us);
+}
+
+void rw_marker_wake(struct rw_marker *m)
+{
+    wake_in(m, 0);
+}
+
+/* After a pause, because the look costs as much for one new topic as for thousands. */
+void rw_marker_metadata_changed(struct rw_marker *m, const struct rw_meta_delta *delta)
+{
+    enum { PAUSE_US = 200000 };
+    const struct rw_meta *meta = &m->shard->view->meta;
+    for (const struct rw_meta_change *c = delta->changes; c && c < delta->changes + delta->n; c++) {
+        if (c->kind == RW_META_IMAGE_REPLACED) {
+            m->has_seen_routes = rw_meta_has_guard(meta, &rw_guards[RW_GUARD_ROUTES]);
+        } else if (c->kind == RW_META_TOPIC_CREATED || c->kind == RW_META_TOPIC_CONFIGURED) {
+            const struct rw_meta_topic *t = rw_meta_topic_by_id(meta, c->topic_id);
+            m->has_seen_routes |= t && rw_topic_routes(t).n > 0;
+        } else {
+            continue;
+        }
+        if (m->has_seen_routes)
+            wake_in(m, PAUSE_US);
+    }
 }
 
 void rw_marker_stop(struct rw_marker *m)

@@ -74,3 +74,9 @@ void rw_log_visit_end(struct rw_log_visit *v)
     rw_decoding_deinit(&v->decoding);
     rw_partition_release(p);
 }
+
+void rw_search_metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta)
+{
+    if (s->index == 0)
+        rw_marker_metadata_changed(&rw_search_engine_of(s)->indexers[0].marker, delta);
+}

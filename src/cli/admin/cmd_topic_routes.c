@@ -146,6 +146,32 @@ static bool is_among(const struct rw_route_topics *topics, struct rw_str name)
     return false;
 }
 
+/* Senders would have to keep their lines until that is put right. */
+static int check_topic(struct rw_cli_client *client, struct rw_arena *arena, const char *name)
+{
+    const struct rw_describe_configs_response_resource *settings = NULL;
+    struct rw_str key = RW_STR_LIT("cleanup.policy");
+    struct rw_topic *found;
+    int rc = rw_cluster_get_topic(client->cluster, name, false, &found, &client->err);
+    if (!rc)
+        rc = rw_admin_ask_settings(&client->admin, RW_ANY_NODE,
+                                   (struct rw_settings_query){RW_OF_TOPIC(name), &key, 1}, arena,
+                                   &settings);
+    const struct rw_str policy = rc ? RW_STR_NULL : rw_settings_value(settings, key.p);
+    if (policy.n > 0 && memmem(policy.p, (size_t)policy.n, "compact", strlen("compact")))
+        return rw_client_fail(&client->err, RW_E_INVAL,
+                              "topic %s is compacted, and lines have no key", name);
+    return rc;
+}
+
+static void warn_of_topics(struct rw_cli_client *client, struct rw_arena *arena,
+                           const struct rw_route_topics *topics)
+{
+    for (int i = 0; i < topics->n; i++)
+        if (check_topic(client, arena, rw_arena_cstr(arena, topics->names[i])))
+            rw_cli_note(client->cli, "warning: a route cannot be followed: %s", client->err.text);
+}
+
 static int replace_routes(struct rw_cli_client *client, struct rw_arena *arena, const char *topic,
                           struct rw_str old, struct rw_str routes)
 {
@@ -153,12 +179,8 @@ static int replace_routes(struct rw_cli_client *client, struct rw_arena *arena, 
     const struct rw_route_topics after = rw_route_topics_of(routes, rw_str(topic));
     const struct rw_pair setting = {RW_STR_LIT(RW_ROUTES_KEY), routes.n > 0 ? routes : RW_STR_NULL};
     int rc = RW_OK;
-    /* Senders would have to keep their lines until a misspelled topic is created. */
-    for (int i = 0; !rc && i < after.n; i++) {
-        struct rw_topic *found;
-        rc = rw_cluster_get_topic(client->cluster, rw_arena_cstr(arena, after.names[i]), false,
-                                  &found, &client->err);
-    }
+    for (int i = 0; !rc && i < after.n; i++)
+        rc = check_topic(client, arena, rw_arena_cstr(arena, after.names[i]));
     if (!rc)
         rc = rw_admin_alter_settings(&client->admin, (struct rw_resource)RW_OF_TOPIC(topic),
                                      &setting, 1, "setting the routes", arena);
@@ -166,8 +188,8 @@ static int replace_routes(struct rw_cli_client *client, struct rw_arena *arena, 
         return rw_cli_client_fail(client, rc);
     for (int i = 0; i < before.n; i++)
         if (!is_among(&after, before.names[i]))
-            rw_cli_note(client->cli, "searches of %s no longer cover %.*s, which keeps its lines",
-                        topic, before.names[i].n, before.names[i].p);
+            rw_cli_note(client->cli, "searches of %s no longer cover the lines in %.*s", topic,
+                        before.names[i].n, before.names[i].p);
     print_routes(client->cli, routes);
     return RW_EXIT_OK;
 }
@@ -202,11 +224,13 @@ static int run_routes(struct rw_cli *cli, struct rw_cli_client *client, struct r
         return rw_cli_client_fail(client, rc);
     const struct rw_str old = rw_settings_value(settings, RW_ROUTES_KEY);
     const struct rw_str routes = has_operands || clears ? routes_of_operands(cli, arena) : old;
+    struct trial t = {cli, rw_str(topic), .topics = rw_route_topics_of(routes, rw_str(topic))};
+    if (!has_operands || rw_cli_has(cli, "dry"))
+        warn_of_topics(client, arena, &t.topics);
     if (!has_operands && !clears && !rw_cli_has(cli, "dry")) {
         print_routes(cli, routes);
         return RW_EXIT_OK;
     }
-    struct trial t = {cli, rw_str(topic), .topics = rw_route_topics_of(routes, rw_str(topic))};
     if (rw_router_new(routes, t.named, &t.router, &why))
         return rw_cli_usage(cli, "%s", why.text);
     const int exit_code =

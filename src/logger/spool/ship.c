@@ -222,6 +222,28 @@ bool rw_lg_ship_set_aside(struct rw_lg_ship *s, struct rw_lg_lane *l,
     return true;
 }
 
+static bool is_routed(const struct rw_lg_ship *s, const struct rw_lg_lane *l)
+{
+    return s->o.routed_from && l->number > 0;
+}
+
+bool rw_lg_ship_await_topic(struct rw_lg_ship *s, struct rw_lg_lane *l,
+                            const struct rw_client_err *err)
+{
+    char words[700];
+    if (!is_routed(s, l) || (err->kafka != RW_KERR_UNKNOWN_TOPIC_OR_PARTITION &&
+                             err->kafka != RW_KERR_TOPIC_AUTHORIZATION_FAILED))
+        return false;
+    atomic_fetch_add(&s->counts.failures, 1);
+    l->flight->retry_us = rw_mono_us(s->env->clock) + STUCK_US;
+    l->flight->awaits_topic = true;
+    snprintf(words, sizeof(words), "the lines that are routed to %s wait in the spool: %.300s",
+             l->topic, err->text);
+    if (!atomic_exchange(&l->is_stuck, true))
+        rw_lg_ship_report(s, words, 0);
+    return true;
+}
+
 /* ---- sending ---- */
 
 /* The identity, into a finished batch (byte offsets: see batch/batch.h). */
@@ -278,7 +300,7 @@ static int send(struct rw_lg_ship *s, struct rw_lg_lane *l, int64_t first, int64
     request.timeout_ms = (int32_t)(s->o.request_timeout_us / 1000);
     request.n_topic_data = 1;
     request.topic_data = &topic;
-    request.routed_from = rw_str(l->number > 0 ? s->o.routed_from : NULL);
+    request.routed_from = rw_str(is_routed(s, l) ? s->o.routed_from : NULL);
     f->sent[f->n].first = first;
     f->sent[f->n].end = end;
     f->n++;
@@ -390,14 +412,27 @@ static int is_due(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_e
     return wants(s, l, err) && rw_mono_us(s->env->clock) >= l->flight->retry_us;
 }
 
+static int may_prepare(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_err *err)
+{
+    return l->flight->awaits_topic ? is_due(s, l, err) : wants(s, l, err);
+}
+
 static int asks(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_err *err)
 {
-    return wants(s, l, err) && !rw_lg_ship_is_ready(s, l) && !l->flight->draining;
+    return may_prepare(s, l, err) && !rw_lg_ship_is_ready(s, l) && !l->flight->draining;
 }
 
 static int prepare(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_err *err)
 {
-    return wants(s, l, err) ? rw_lg_ship_prepare(s, l, err) : RW_OK;
+    struct rw_client_err own = {0};
+    if (!may_prepare(s, l, err))
+        return RW_OK;
+    l->flight->awaits_topic = false;
+    const int rc = rw_lg_ship_prepare(s, l, &own);
+    if (!rc || rw_lg_ship_await_topic(s, l, &own))
+        return RW_OK;
+    *err = own;
+    return rc;
 }
 
 static int prepare_all(struct rw_lg_ship *s, struct rw_client_err *err)

@@ -85,6 +85,7 @@ struct rw_lg_flight {
     int64_t refused_end;
     char refusal[200]; /* the broker's words for it */
     int64_t retry_us;  /* it is stuck, and nothing is sent before */
+    bool awaits_topic; /* it is routed to a topic that is missing or forbidden, and prepared anew */
     int64_t return_us; /* it has left its usual partition, and looks at that again; 0: it has not */
 };
 
@@ -157,6 +158,9 @@ void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err);
 /* The same when the lane's partition takes no writes. False: that is a failure of all. */
 bool rw_lg_ship_set_aside(struct rw_lg_ship *s, struct rw_lg_lane *l,
                           const struct rw_client_err *err);
+/* The same when the topic of a routed lane is missing or forbidden. */
+bool rw_lg_ship_await_topic(struct rw_lg_ship *s, struct rw_lg_lane *l,
+                            const struct rw_client_err *err);
 /* ship_answers.c: takes one answer, or finds that it is overdue. */
 void rw_lg_ship_receive(struct rw_lg_ship *s);
 /* What was under way on the connection comes back. It is closed by who calls. */

@@ -98,6 +98,8 @@ static void retry_batches(struct rw_lg_ship *s, struct rw_lg_lane *l, int16_t er
     s->stale = true;
     snprintf(what, sizeof(what), "writing to %s, partition %d", l->topic, l->at.partition);
     rw_client_fail_kafka(&err, error, NULL, 0, what);
+    if (rw_lg_ship_await_topic(s, l, &err))
+        return;
     if (error != RW_KERR_NOT_ENOUGH_REPLICAS || !rw_lg_ship_set_aside(s, l, &err))
         rw_lg_ship_failed(s, &err);
     /* A new leader asks for a batch several times before it admits a gap (broker/partition/gaps.c).

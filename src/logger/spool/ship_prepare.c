@@ -12,7 +12,7 @@ enum { RETURN_US = 10000000 };
 bool rw_lg_ship_is_ready(struct rw_lg_ship *s, struct rw_lg_lane *l)
 {
     const struct rw_lg_flight *f = l->flight;
-    return !s->stale && !f->draining && !f->refused && l->at.partition >= 0 &&
+    return !s->stale && !f->draining && !f->refused && !f->awaits_topic && l->at.partition >= 0 &&
            (s->plain || rw_lg_ship_has_identity(l, f->next)) && f->next >= rw_lg_ship_acked(l) &&
            rw_cluster_topic(s->cluster, l->topic);
 }
