@@ -236,7 +236,7 @@ def _():
         broker.create(topic, retention_ms=3 * DAY_MS, **keys)
         if is_routed:
             mark = "rollway.search.detected"
-            until(lambda: b.describe(OF_TOPIC, topic, [mark])[1][mark]["value"] == "true", "no mark")
+            until(lambda: b.describe(OF_TOPIC, topic, [mark])[1][mark]["value"] == "true", mark)
             b.stop()  # every shard then has the mark
             b.start()
         for hours in 20, 14, 12, 6, 0:
