@@ -12,7 +12,7 @@ static void take_cri_prefix(struct rw_line_written *w)
     struct rw_str text = w->text;
     const struct rw_str stream = rw_line_take_prefix(&text).stream;
     if (stream.p)
-        *w = (struct rw_line_written){text, stream, RW_STR_NULL, RW_STR_NULL};
+        *w = (struct rw_line_written){text, stream, .json = RW_STR_NULL, .kept = RW_STR_NULL};
 }
 
 static bool holds_bytes(const struct rw_line_record *r, const struct rw_line_wrapping *w)
@@ -35,6 +35,24 @@ static struct rw_str text_inside(struct rw_line_record *r, const struct rw_line_
     return rw_line_is_of_journal(w) ? rw_line_without_colours(text, &r->arena) : RW_STR_NULL;
 }
 
+/* Of two wrappers, the outer one's members are kept. False: no memory. */
+static bool go_inside(struct rw_line_written *written, struct rw_line_record *wrapper,
+                      struct rw_str text, struct rw_str stream)
+{
+    if (!written->json.p) {
+        const size_t bytes = wrapper->n * sizeof(*wrapper->fields);
+        void *members = rw_arena_alloc(&wrapper->arena, bytes);
+        if (!members)
+            return false;
+        written->json = written->text;
+        written->members = memcpy(members, wrapper->fields, bytes);
+        written->n_members = wrapper->n;
+    }
+    written->text = text;
+    written->stream = stream;
+    return true;
+}
+
 /* Parses with the caller's arena and without an allocation of its own, because a query comes here
  * for each line. False: no memory. */
 static bool take_json(unsigned wrappers, struct rw_arena *arena, struct rw_line_written *written)
@@ -45,20 +63,21 @@ static bool take_json(unsigned wrappers, struct rw_arena *arena, struct rw_line_
     const int rc = rw_line_json_object(written->text, &r, NULL);
     const struct rw_line_wrapping w = rc ? (struct rw_line_wrapping){0} : rw_line_unwrap(&r);
     const struct rw_str text = text_inside(&r, &w);
-    const struct rw_str json = written->json.p ? written->json : written->text;
+    bool has_memory = rc != RW_E_TOO_BIG || r.n == RW_LINE_FIELDS_MAX;
     if (text.p &&
         wrappers & (rw_line_is_of_journal(&w) ? RW_WRAPPERS_OF_JOURNAL : RW_WRAPPERS_OF_CONTAINERS))
-        *written = (struct rw_line_written){text, rw_line_output(&r, &w), json, RW_STR_NULL};
+        has_memory = go_inside(written, &r, text, rw_line_output(&r, &w));
     else
         written->kept = text;
     *arena = r.arena;
-    return rc != RW_E_TOO_BIG || r.n == RW_LINE_FIELDS_MAX;
+    return has_memory;
 }
 
 bool rw_line_as_written(struct rw_str line, unsigned wrappers, struct rw_arena *arena,
                         struct rw_line_written *written)
 {
-    *written = (struct rw_line_written){line, RW_STR_NULL, RW_STR_NULL, RW_STR_NULL};
+    *written =
+        (struct rw_line_written){line, RW_STR_NULL, .json = RW_STR_NULL, .kept = RW_STR_NULL};
     if (!wrappers || line.n <= 0)
         return true;
     if (wrappers & RW_WRAPPERS_OF_CONTAINERS && rw_text_is_digit(line.p[0]))

@@ -18,6 +18,8 @@ struct rw_line_written {
     struct rw_str stream; /* stdout or stderr; may be null */
     struct rw_str json;   /* the whole line, if its wrapper is JSON; else null */
     struct rw_str kept;   /* the line inside a wrapper of JSON that was not taken off; else null */
+    const struct rw_line_field *members; /* of `json`, in the arena */
+    size_t n_members;
 };
 
 /* Takes off one of these wrappers, if it has one. False: no memory. */

@@ -21,20 +21,33 @@
 
 #define IS(text, literal) rw_str_eq(text, RW_STR_LIT(literal))
 
-/* Every member of most lines comes by here; spelled out, these compare lengths first. */
+enum mark_value { OBJECT, OUTPUT, SCALAR };
+
+/* The members that a runtime or a shipper adds. */
+/* clang-format off */
+#define MARK(literal, value) {{literal, sizeof(literal) - 1}, value}
+static const struct {
+    struct rw_str name;
+    enum mark_value value;
+} marks[] = {
+    MARK("kubernetes", OBJECT), MARK("docker", OBJECT), MARK("container", OBJECT),
+    MARK("agent", OBJECT), MARK("input", OBJECT), MARK("resource", OBJECT), MARK("stream", OUTPUT),
+    MARK("logtag", SCALAR), MARK("_p", SCALAR), MARK("container_id", SCALAR),
+    MARK("_container_id", SCALAR), MARK("container_name", SCALAR), MARK("source_type", SCALAR),
+    MARK("timereported", SCALAR), MARK("_TRANSPORT", SCALAR), MARK("__REALTIME_TIMESTAMP", SCALAR),
+    MARK("SYSLOG_IDENTIFIER", SCALAR)};
+/* clang-format on */
+
+/* Every member of most lines comes by here. Unrolled, the loop is a few comparisons of lengths. */
 static inline bool is_shippers(const struct rw_line_field *f)
 {
-    const struct rw_str name = f->name;
-    if (f->value.kind == RW_LINE_NESTED)
-        return IS(name, "kubernetes") || IS(name, "docker") || IS(name, "container") ||
-               IS(name, "agent") || IS(name, "input") || IS(name, "resource");
-    if (IS(name, "stream"))
-        return IS(f->value.text, "stdout") || IS(f->value.text, "stderr");
-    return IS(name, "logtag") || IS(name, "_p") ||
-           (name.n >= 10 &&
-            (IS(name, "container_id") || IS(name, "_container_id") || IS(name, "container_name") ||
-             IS(name, "source_type") || IS(name, "timereported") || IS(name, "_TRANSPORT") ||
-             IS(name, "__REALTIME_TIMESTAMP") || IS(name, "SYSLOG_IDENTIFIER")));
+#pragma GCC unroll 32
+    for (size_t i = 0; i < RW_COUNT(marks); i++)
+        if (rw_str_eq(f->name, marks[i].name))
+            return (f->value.kind == RW_LINE_NESTED) == (marks[i].value == OBJECT) &&
+                   (marks[i].value != OUTPUT || IS(f->value.text, "stdout") ||
+                    IS(f->value.text, "stderr"));
+    return false;
 }
 
 bool rw_line_is_shipped(const struct rw_line_record *r)
@@ -50,9 +63,11 @@ bool rw_line_is_shipped(const struct rw_line_record *r)
 static bool is_merged(const struct rw_line_record *r, struct rw_str message)
 {
     struct rw_line_time time;
+    if (rw_line_has_form(message))
+        return false;
     for (size_t i = 0; i < r->n; i++)
         if (rw_line_is_level(r->fields[i].name))
-            return !rw_line_has_form(message) && !rw_line_head_time(message, NULL, &time);
+            return !rw_line_head_time(message, NULL, &time);
     return false;
 }
 
@@ -76,34 +91,79 @@ static bool holds_line(const struct rw_line_record *r, const struct rw_line_fiel
     return false;
 }
 
-static inline bool follows_holder(const char *start, const char *colon)
+enum { HAS_HOLDER = 1, HAS_MARK = 2, MAY_WRAP = HAS_HOLDER | HAS_MARK };
+
+static inline __attribute__((always_inline)) bool ends_name(const char *start, const char *quote,
+                                                            struct rw_str name)
+{
+    return quote[-1] == name.p[name.n - 1] && quote - start > name.n && quote[-name.n - 1] == '"' &&
+           memcmp(quote - name.n, name.p, (size_t)name.n) == 0;
+}
+
+/* Two bits of a Bloom filter, for the three bytes before a name's closing quote. */
+static inline __attribute__((always_inline)) uint64_t bits_of_ending(char a, char b, char c)
+{
+    const uint32_t hash =
+        ((uint32_t)(uint8_t)a | (uint32_t)(uint8_t)b << 8 | (uint32_t)(uint8_t)c << 16) *
+        0x9e3779b1u;
+    return UINT64_C(1) << (hash >> 26) | UINT64_C(1) << (hash >> 20 & 63);
+}
+
+static inline __attribute__((always_inline)) uint64_t bits_of_name(struct rw_str name)
+{
+    return bits_of_ending(name.n > 2 ? name.p[name.n - 3] : '"', name.p[name.n - 2],
+                          name.p[name.n - 1]);
+}
+
+/* The compiler makes a constant of it. */
+static inline __attribute__((always_inline)) uint64_t bits_of_all_names(void)
+{
+    uint64_t bits = 0;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < HOLDERS; i++)
+        bits |= bits_of_name(rw_line_holders[i].name);
+#pragma GCC unroll 32
+    for (size_t i = 0; i < RW_COUNT(marks); i++)
+        bits |= bits_of_name(marks[i].name);
+    return bits;
+}
+
+/* What the name before this colon says. */
+static inline unsigned signs_before(const char *start, const char *colon)
 {
     const char *quote = colon - 1;
     while (quote > start && (uint8_t)*quote <= ' ')
         quote--;
-    if (*quote != '"')
-        return false;
+    if (*quote != '"' || quote - start < 3 ||
+        bits_of_ending(quote[-3], quote[-2], quote[-1]) & ~bits_of_all_names())
+        return 0;
 #pragma GCC unroll 8
-    for (size_t i = 0; i < HOLDERS; i++) {
-        const struct rw_str name = rw_line_holders[i].name;
-        if (quote - start > name.n && quote[-name.n - 1] == '"' &&
-            memcmp(quote - name.n, name.p, (size_t)name.n) == 0)
-            return true;
-    }
-    return false;
+    for (size_t i = 0; i < HOLDERS; i++)
+        if (ends_name(start, quote, rw_line_holders[i].name))
+            return rw_line_holders[i].needs_shipper ? HAS_HOLDER : MAY_WRAP;
+#pragma GCC unroll 32
+    for (size_t i = 0; i < RW_COUNT(marks); i++)
+        if (ends_name(start, quote, marks[i].name))
+            return HAS_MARK;
+    return 0;
+}
+
+/* A bit for each colon among the RW_LANES bytes from `at` on. */
+static inline uint32_t colons_at(struct rw_str text, int32_t at)
+{
+    const int32_t from = text.n - at < RW_LANES ? text.n - RW_LANES : at;
+    return rw_lanes_mask((rw_lanes)(rw_lanes_load(text.p + from) == ':')) >> (at - from);
 }
 
 bool rw_line_may_hold_line(struct rw_str json)
 {
-    int32_t at = 1;
-    for (; json.n - at >= RW_LANES; at += RW_LANES)
-        for (uint32_t m = rw_lanes_mask(rw_lanes_between(rw_lanes_load(json.p + at), ':', ':')); m;
-             m &= m - 1)
-            if (follows_holder(json.p, json.p + at + __builtin_ctz(m)))
+    unsigned signs = 0;
+    if (json.n < RW_LANES)
+        return true;
+    for (int32_t at = 2; at < json.n; at += RW_LANES)
+        for (uint32_t m = colons_at(json, at); m; m &= m - 1)
+            if ((signs |= signs_before(json.p, json.p + at + __builtin_ctz(m))) == MAY_WRAP)
                 return true;
-    for (; at < json.n; at++)
-        if (json.p[at] == ':' && follows_holder(json.p, json.p + at))
-            return true;
     return false;
 }
 
@@ -112,7 +172,7 @@ static bool is_the_message(const struct rw_line_record *r, const struct rw_line_
 {
     const int own = rw_line_message_rank(f->name);
     for (size_t i = 0; i < r->n; i++) {
-        const int rank = rw_line_message_rank(r->fields[i].name);
+        const int rank = &r->fields[i] == f ? own : rw_line_message_rank(r->fields[i].name);
         if (rank >= 0 && rank < own)
             return false;
     }

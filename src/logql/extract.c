@@ -232,11 +232,46 @@ static bool add_line(struct rw_logql_pipeline *p, const struct rw_logql_stage *s
     return true;
 }
 
+/* Whether the member of this name, or one inside it, could become this label. */
+static bool may_become(struct rw_str member, struct rw_str label)
+{
+    if (member.n > 0 && rw_text_is_digit(member.p[0]))
+        return true;
+    if (label.n < member.n)
+        return false;
+    for (int32_t i = 0; i < member.n; i++)
+        if (label.p[i] != member.p[i] && label.p[i] != '_')
+            return false;
+    return true;
+}
+
+/* Most queries read nothing of the wrapper, which then need not be parsed again. */
+static bool skip_wrapper(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
+{
+    enum { MEMBER_BYTES_MIN = sizeof("\"\":0,") - 1 };
+    const struct rw_line_field *members = p->written.members;
+    size_t labels_max = 0;
+    if (!p->projection || stage->kind != RW_LOGQL_JSON || stage->items || !members)
+        return false;
+    for (const struct rw_line_field *f = members; f < members + p->written.n_members; f++) {
+        for (size_t i = 0; i < p->projection->n; i++)
+            if (may_become(f->name, p->projection->names[i]))
+                return false;
+        labels_max +=
+            f->value.kind == RW_LINE_NESTED ? (size_t)f->value.text.n / MEMBER_BYTES_MIN : 1;
+    }
+    if (labels_max > RW_LOGQL_LABELS_MAX / 2) /* the estimate could cause a second run */
+        return false;
+    p->n_skipped += labels_max;
+    return true;
+}
+
 /* A wrapper's members come first, for `| json | line_format "{{.log}}"`. */
 static void extract_json(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
     const bool is_wrapped =
-        may_look_inside(p) && add_object(p, stage, &p->wrapper_picker, p->written.json);
+        may_look_inside(p) &&
+        (skip_wrapper(p, stage) || add_object(p, stage, &p->wrapper_picker, p->written.json));
     if (!add_line(p, stage) && !add_object_behind_head(p, stage) && !is_wrapped)
         rw_logql_set_error(p, "JSONParserErr", "the line is not a JSON object");
     if (may_look_inside(p))

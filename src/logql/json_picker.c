@@ -2,6 +2,7 @@
 #include "logql/json_picker.h"
 
 #include "base/mem.h"
+#include "line/wrapper.h"
 #include "logql/label_name.h"
 
 /* The depth stays below the one that rw_shape_read() assumes for arrays. */
@@ -80,11 +81,19 @@ static bool read_by_shape(struct rw_logql_picker *p, struct rw_str line)
     return true;
 }
 
+bool rw_logql_picker_look_ahead(struct rw_logql_picker *p, struct rw_str line)
+{
+    p->ahead = p->is_bare && read_by_shape(p, line) ? line : RW_STR_NULL;
+    return p->ahead.p != NULL;
+}
+
 const struct rw_logql_picks *rw_logql_pick(struct rw_logql_picker *p,
                                            const struct rw_logql_projection *projection,
                                            struct rw_str line)
 {
-    if (read_by_shape(p, line)) {
+    const bool is_read = p->ahead.p && p->ahead.p == line.p && p->ahead.n == line.n;
+    p->ahead = RW_STR_NULL;
+    if (is_read || read_by_shape(p, line)) {
         p->misses -= p->misses > 0;
         return &p->of_shape;
     }
@@ -94,6 +103,7 @@ const struct rw_logql_picks *rw_logql_pick(struct rw_logql_picker *p,
         rw_free(p->shape);
         p->shape = rw_shape_new(line, p->fields, p->n_fields);
         p->of_shape = p->parsed;
+        p->is_bare = !rw_line_may_hold_line(line);
         p->misses = 0;
     }
     return &p->parsed;

@@ -22,12 +22,17 @@ struct rw_logql_picks {
 struct rw_logql_picker {
     struct rw_logql_picks parsed, of_shape;
     struct rw_shape *shape;
-    unsigned misses; /* lines without the shape, minus those with it */
+    unsigned misses;     /* lines without the shape, minus those with it */
+    bool is_bare;        /* no line of the shape is a wrapper (line/wrapper.h) */
+    struct rw_str ahead; /* the line that of_shape was read from in advance; may be empty */
     struct rw_search_field fields[RW_SHAPE_FIELDS_MAX];
     size_t n_fields; /* may exceed the array */
 };
 
 void rw_logql_picker_deinit(struct rw_logql_picker *p);
+/* Call it for each new line, before rw_logql_pick(), which then need not read it again. True: it
+ * has the shape of earlier lines that are no wrappers. */
+bool rw_logql_picker_look_ahead(struct rw_logql_picker *p, struct rw_str line);
 /* The picks are in the line's order, and valid until the next call. NULL: the line needs the
  * general parser, because it is malformed, is nested deeply, or has an empty, long or escaped key.
  */

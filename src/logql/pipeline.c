@@ -307,11 +307,14 @@ static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
         !only || only->has_service ? rw_search_record_labels(r) : rw_search_record_header_labels(r);
     struct rw_record_header h;
     rw_arena_reset(&p->arena);
-    r->failed |= !rw_line_as_written(r->line, p->wrappers, &r->arena, &p->written);
+    const unsigned wrappers =
+        rw_logql_picker_look_ahead(&p->line_picker, r->line) ? 0 : p->wrappers;
+    r->failed |= !rw_line_as_written(r->line, wrappers, &r->arena, &p->written);
     if (p->selection->line == RW_LOGQL_LINE_STORED) { /* it keeps the metadata `stream` */
         r->failed |=
             !rw_line_as_written(r->line, RW_WRAPPERS_OF_CONTAINERS, &r->arena, &p->written);
-        p->written = (struct rw_line_written){r->line, p->written.stream, RW_STR_NULL, RW_STR_NULL};
+        p->written = (struct rw_line_written){r->line, p->written.stream, .json = RW_STR_NULL,
+                                              .kept = RW_STR_NULL};
     }
     p->line = p->written.text;
     p->time_ns = rw_search_record_time_ns(r);

@@ -37,6 +37,9 @@ static void documents_of_shippers_are_wrappers(void **state)
         "{\"log\":\"a\",\"stream\":\"stdout\",\"kubernetes\":{}}",
         "{\"agent\":{},\"log\":{\"offset\":1},\"message\":\"2026-01-01T00:00:00Z stdout F a\"}",
         "{\"textPayload\":\"a\",\"severity\":\"ERROR\",\"resource\":{}}",
+        "{\"message\":\"a\",\"_p\":\"F\"}",
+        "{\"_p\" :\"F\",\"message\"\t:\"a\"}",
+        "{\"message\":\"a\",\"user\":\"bob\",\"input\":{}}",
         "{\"short_message\":\"a\",\"_container_id\":\"1\"}",
         "{\"log\":\"{\\\"log\\\":\\\"a\\\\n\\\",\\\"stream\\\":\\\"stdout\\\"}\"}"};
     for (size_t i = 0; i < sizeof(documents) / sizeof(documents[0]); i++) {

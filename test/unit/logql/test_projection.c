@@ -175,7 +175,12 @@ static void put_line(struct rw_buf *out, struct rw_random layout, struct rw_rand
     if (is_docker) {
         rw_buf_add_str(out, "{\"log\":");
         rw_json_quote(out, line.p, line.n);
-        rw_buf_add_str(out, ",\"stream\":\"stdout\"}");
+        rw_buf_add_str(out, ",\"stream\":\"stdout\"");
+        if (one_in(&layout, 2)) { /* a shipper's */
+            rw_buf_add_u8(out, ',');
+            put_members(out, &layout, values, true);
+        }
+        rw_buf_add_u8(out, '}');
     } else {
         rw_buf_add(out, line.p, line.n);
     }
