@@ -138,6 +138,7 @@ struct rw_ingest {
     enum rw_line_order order; /* 0: not looked for yet */
     int time_column;          /* the same; -1: there is none */
     struct rw_line_record wrapped[2]; /* a line inside a wrapper, and one inside that */
+    uint64_t wrapped_opening;         /* as plain_opening, of the lines inside wrappers */
 };
 
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options);

@@ -258,15 +258,21 @@ int64_t rw_ingest_zoneless_clock_s(const struct rw_ingest *in, struct rw_str lin
     return llabs(swapped_s - near_s) < llabs(s - near_s) ? swapped_s : s;
 }
 
-int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document, uint64_t *ret_opening)
+/* Without parsing the document, if its opening is the `known` one. */
+static bool find_leading_time(const struct rw_ingest *in, struct rw_str document, uint64_t known,
+                              uint64_t *ret_opening, struct found *ret)
 {
     const struct rw_str name = in->options.time_field;
     const struct rw_str text =
         rw_line_json_peek(document, name.n > 0 ? name : RW_STR_LIT("time"), ret_opening);
+    return text.p && *ret_opening == known && read_value(in, text, ret);
+}
+
+int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document, uint64_t *ret_opening)
+{
     struct found f;
-    return text.p && *ret_opening == in->plain_opening && read_value(in, text, &f)
-               ? instant_of(in, f)
-               : 0;
+    return find_leading_time(in, document, in->plain_opening, ret_opening, &f) ? instant_of(in, f)
+                                                                               : 0;
 }
 
 static int64_t outer_time(struct rw_ingest *in, struct rw_str line, bool *ret_has_time)
@@ -316,6 +322,11 @@ static int64_t stated_time(struct rw_ingest *in, struct rw_str line, size_t dept
         return 0;
     struct rw_line_record *r = &in->wrapped[depth];
     struct found f;
+    uint64_t opening = 0;
+    if (line.p[0] == '{' && find_leading_time(in, line, in->wrapped_opening, &opening, &f))
+        return certain_ns(in, &f.time);
+    if (line.p[0] != '{' && !in->options.time_format && !rw_line_may_have_time(line))
+        return 0;
     if (rw_line_parse(RW_LINE_AUTO, NULL, line, r, NULL) != RW_OK) {
         in->batches.failed = true;
         return 0;
@@ -323,6 +334,9 @@ static int64_t stated_time(struct rw_ingest *in, struct rw_str line, size_t dept
     const int64_t outer_ns = find_time(in, r, line, &f) ? certain_ns(in, &f.time) : 0;
     const struct rw_line_wrapping w = rw_line_unwrap(r);
     const int64_t inner_ns = inner_time(in, r, &w, outer_ns, depth + 1);
+    if (opening != in->wrapped_opening && r->form == RW_LINE_JSON && !w.text.p && !inner_ns &&
+        !rw_line_is_shipped(r))
+        in->wrapped_opening = opening;
     return inner_ns ? inner_ns : outer_ns;
 }
 

@@ -128,6 +128,26 @@ static bool find_by_format(struct rw_str text, const char *format, struct rw_lin
     return false;
 }
 
+/* A clock has a digit before a colon or a dot, or six digits in a row, and so has a Unix time
+ * unless it has an exponent. A colour may interrupt either. */
+bool rw_line_may_have_time(struct rw_str text)
+{
+    enum { RUN = 6 };
+    int run = 0;
+    for (int32_t i = 0; i < text.n; i++) {
+        const char c = text.p[i];
+        if (rw_text_is_digit(c)) {
+            if (++run == RUN)
+                return true;
+        } else if (run > 0) {
+            if (c == ':' || c == '.' || (c | 32) == 'e' || c == RW_TEXT_ESC)
+                return true;
+            run = 0;
+        }
+    }
+    return false;
+}
+
 bool rw_line_head_time(struct rw_str text, const char *format, struct rw_line_time *ret_time)
 {
     if (format)

@@ -13,3 +13,5 @@ struct rw_str rw_line_head_level(struct rw_str text);
 struct rw_str rw_line_head_stated_level(struct rw_str text);
 /* It has a word that no logger puts before a message. */
 bool rw_line_head_is_prose(struct rw_str text);
+/* False: the text has no time in any of the usual forms, wherever one looks. It costs little. */
+bool rw_line_may_have_time(struct rw_str text);

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/calendar.h"
 #include "base/json_scan.h"
+#include "base/lanes.h"
 #include "base/text.h"
 #include "line/level.h"
 #include "line/text.h"
@@ -362,11 +363,46 @@ static void settle_order(struct rw_line_time *t)
     }
 }
 
+static int two_digits(const char *p)
+{
+    return (p[0] - '0') * 10 + (p[1] - '0');
+}
+
+/* A short cut for the first of the formats, as most programs write it. */
+static bool take_iso_time(struct cursor *c)
+{
+    enum { BYTES = 19 };
+    static const char form[] = "0000-00-00T00:00";
+    static const rw_lanes slack = {9, 9, 9, 9, 0, 9, 9, 0, 9, 9, 0, 9, 9, 0, 9, 9};
+    const char *p = c->at;
+    if (c->end - p < BYTES ||
+        rw_lanes_mask((rw_lanes)(rw_lanes_load(p) - rw_lanes_load(form) > slack)) || p[16] != ':' ||
+        !rw_text_is_digit(p[17]) || !rw_text_is_digit(p[18]))
+        return false;
+    const int year = two_digits(p) * 100 + two_digits(p + 2);
+    if (year < 1970)
+        return false;
+    c->time.year = year;
+    c->time.month = two_digits(p + 5);
+    c->time.day = two_digits(p + 8);
+    c->time.hour = two_digits(p + 11);
+    c->time.minute = two_digits(p + 14);
+    c->time.second = two_digits(p + 17);
+    c->at += BYTES;
+    take_part_of_second(c);
+    if (next_of(c, 0) == 'Z' && (next_of(c, 1) == 0 || next_of(c, 1) == ' ')) {
+        c->time.zone = RW_LINE_OFFSET;
+        c->at++;
+    }
+    return true;
+}
+
 static bool read_as(struct rw_str text, const char *format, struct rw_line_time *ret_time)
 {
     struct cursor c = {text.p, text.p, text.p + text.n, {.zone = RW_LINE_NO_ZONE}};
     struct rw_line_time *t = &c.time;
-    if (!take_format(&c, format) || rw_text_is_digit(next_of(&c, 0)))
+    if (!((format == with_digit_first[0] && take_iso_time(&c)) || take_format(&c, format)) ||
+        rw_text_is_digit(next_of(&c, 0)))
         return false;
     if (!t->zone && !t->unix_ns)
         take_conversion(&c, 'o', "");
@@ -395,12 +431,19 @@ static bool is_ip_address(struct rw_str text)
     return true;
 }
 
+static bool begins_with_name(struct rw_str text)
+{
+    struct cursor month = {text.p, text.p, text.p + text.n, {.zone = RW_LINE_NO_ZONE}}, day = month;
+    return take_name(&month, rw_month_names) || take_name(&day, rw_weekday_names);
+}
+
 bool rw_line_time_read(struct rw_str text, const char *format, struct rw_line_time *ret_time)
 {
     enum { SHORTEST = 12 };
     if (format)
         return read_as(text, format, ret_time);
-    if (text.n < SHORTEST || !rw_text_is_word(text.p[0]) || is_ip_address(text))
+    if (text.n < SHORTEST || !rw_text_is_word(text.p[0]) || is_ip_address(text) ||
+        (rw_text_is_letter(text.p[0]) && !begins_with_name(text)))
         return false;
     for (const char *const *f = rw_text_is_letter(text.p[0]) ? with_name_first : with_digit_first;
          *f; f++)

@@ -64,6 +64,7 @@ static void test_times(void **state)
             assert_true(rw_line_date(t.text, date));
         if (strcmp(date, lines[i][1]) != 0)
             fail_msg("%s: %s", lines[i][0], date);
+        assert_true(!date[0] || rw_line_may_have_time(rw_str(lines[i][0])));
     }
 }
 
