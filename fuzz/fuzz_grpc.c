@@ -106,6 +106,13 @@ static void ignore_rejection(struct rw_grpc_session *s, const char *route, int s
     (void)s, (void)route, (void)status, (void)why;
 }
 
+static struct rw_http_tunnel *open_no_tunnel(struct rw_grpc_session *s, void (*changed)(void *arg),
+                                             void *arg)
+{
+    (void)s, (void)changed, (void)arg;
+    return NULL;
+}
+
 /* ---- a loop whose time the input moves ---- */
 
 static struct rw_timers timers;
@@ -172,9 +179,13 @@ static void fuzz_http2(size_t piece, struct rw_slice rest)
     RW_ASSERT(broker.rpc);
     broker.front = &shard;
     rw_rpc_start(&shard);
-    struct rw_grpc_session s = {
-        broker.rpc->hubs,   .flush.run = send_to_nobody, admit_all,
-        .log_out = rw_free, .otlp_http = &otlp_http,     .warn_rejected = ignore_rejection};
+    struct rw_grpc_session s = {broker.rpc->hubs,
+                                .flush.run = send_to_nobody,
+                                admit_all,
+                                .log_out = rw_free,
+                                .otlp_http = &otlp_http,
+                                .warn_rejected = ignore_rejection,
+                                .open_tunnel = open_no_tunnel};
     int code = rw_grpc_session_init(&s) ||
                rw_grpc_session_receive(&s, rw_slice(preface, sizeof(preface) - 1));
     for (size_t n; !code && rest.n; rest = rw_slice(rest.p + n, rest.n - n)) {

@@ -8,18 +8,23 @@ import struct
 from concurrent.futures import ThreadPoolExecutor
 
 from grpc_broker import GrpcBroker
-from kit import main, same, scenario, until, values
+from kit import here, main, same, scenario, until, values
 from kit.calls import METHODS, Calls, fails, grpc, records_of
+from kit.certificates import Certificate
+from kit.logins import AUTHORIZER
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
-END_STREAM, END_HEADERS, CANCEL, ENHANCE_YOUR_CALM = 1, 4, 8, 11
+END_STREAM, END_HEADERS, CANCEL, ENHANCE_YOUR_CALM, HTTP_1_1_REQUIRED = 1, 4, 8, 11, 13
 
 
 class Frames:
     """HTTP/2 by hand, for what no gRPC library would do. It never gives a window back."""
 
-    def __init__(self, b):
+    def __init__(self, b, tls=None):
         self.socket, self.next_id = b.connect(), 1
+        if tls:
+            tls.set_alpn_protocols(["h2"])
+            self.socket = tls.wrap_socket(self.socket, server_hostname=b.host)
         self.input = self.socket.makefile("rb")
         self.socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.send(SETTINGS, 0, 0)
@@ -28,15 +33,13 @@ class Frames:
         self.socket.sendall(struct.pack(">IBBI", len(data), kind, flags, stream)[1:] + data)
 
     def open(self, method):
-        head = {
-            ":method": "POST",
-            ":scheme": "http",
-            ":authority": "localhost",
-            ":path": METHODS[method][0],
-            "content-type": "application/grpc",
-        }
-        block = "".join("\0%c%s%c%s" % (len(k), k, len(v), v) for k, v in head.items())
-        self.send(HEADERS, END_HEADERS, self.next_id, block.encode())
+        return self.request("POST", METHODS[method][0], ("content-type", "application/grpc"))
+
+    def request(self, verb, path, *more, flags=0):
+        head = [(":method", verb), (":scheme", "http"), (":authority", "localhost"),
+                (":path", path), *more]
+        block = "".join("\0%c%s%c%s" % (len(k), k, len(v), v) for k, v in head)
+        self.send(HEADERS, END_HEADERS | flags, self.next_id, block.encode())
         self.next_id += 2
         return self.next_id - 2
 
@@ -275,6 +278,38 @@ def _():
             h2.close()
         until(lambda: open_calls() == 0, "they are gone")
         b.rpc.ListTopics()
+
+
+@scenario("other requests share a connection, store nothing if cancelled, and may need HTTP/1.1")
+def _():
+    with GrpcBroker() as b, contextlib.closing(Frames(b)) as frames:
+        b.create("t")
+        streams = [frames.request("POST", "/api/v1/ingest?topic=t") for _ in range(20)]
+        for stream in streams:
+            frames.send(DATA, 0, stream, b"line ")
+        for stream in streams[10:]:
+            frames.cancel(stream)
+        for stream in streams[:10]:
+            frames.send(DATA, END_STREAM, stream, b"%d" % stream)
+        same(streams[:10], sorted(frames.take(DATA)[0] for _ in range(10)))
+        same(sorted("line %d" % stream for stream in streams[:10]), sorted(b.lines("t")))
+        large = frames.request("GET", "/livez", *[("a", "x" * 100)] * 130, flags=END_STREAM)
+        same((large, struct.pack(">I", HTTP_1_1_REQUIRED)), frames.take(RST_STREAM))
+
+
+@scenario("with TLS, the client's certificate names the user of those requests too")
+def _():
+    root = Certificate(here(), "root")
+    tls = ("rollway.http.ssl=true", "ssl.keystore.location=" + root.issue("node").pem,
+           "ssl.truststore.location=" + root.crt, "ssl.client.auth=required",
+           AUTHORIZER, "super.users=User:CN=ann;User:ANONYMOUS")
+    with (
+        GrpcBroker(*tls) as b,
+        contextlib.closing(Frames(b, root.context(root.issue("ann")))) as frames,
+    ):
+        frames.request("POST", METHODS["GetCluster"][0], ("content-type", "application/json"),
+                       flags=END_STREAM)
+        same("CN=ann", json.loads(frames.take(DATA)[1])["user"])
 
 
 @scenario("cancelled calls, however many, end no connection and take no places")

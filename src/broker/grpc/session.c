@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "broker/grpc/export.h"
 #include "broker/grpc/framing.h"
+#include "broker/grpc/relay.h"
 #include "broker/http/grpc_status.h"
 #include "broker/http/tenant.h"
 
@@ -25,7 +26,8 @@ struct stream {
     struct rw_link link;
     struct rw_grpc_session *session;
     int32_t id;
-    struct rw_rpc_call *call; /* NULL: it was refused */
+    struct rw_rpc_call *call; /* NULL: it was refused, or is relayed */
+    struct rw_grpc_relay *relay;
     void *login;
     struct rw_grpc_framer framer;
     size_t held, owed; /* owed: of the window */
@@ -234,6 +236,7 @@ static int begin_headers(nghttp2_session *h2, const nghttp2_frame *frame, void *
     s->head.authorization[0] = s->head.forwarded_for[0] = s->head.origin[0] = 0;
     s->head.topic[0] = 0;
     rw_buf_clear(&s->export_head);
+    rw_grpc_relay_clear_head(&s->relay_head);
     rw_http_forget_tenant(&s->head);
     return 0;
 }
@@ -261,7 +264,10 @@ static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const ui
     const struct rw_str name = {(const char *)name_bytes, (int32_t)n_name};
     const struct rw_str value = {(const char *)value_bytes, (int32_t)n_value};
     (void)h2, (void)frame, (void)flags;
-    if ((g->bytes += n_name + n_value + 32) > RW_HTTP_HEADER_BYTES) {
+    g->bytes += n_name + n_value + 32;
+    if (g->bytes <= RW_HTTP_HEADER_BYTES)
+        rw_grpc_relay_note_header(&s->relay_head, name, value);
+    if (g->bytes > RW_HTTP_HEADER_BYTES) {
         g->is_too_long = true;
     } else if (rw_str_is(name, ":path")) {
         g->method = rw_rpc_find_method(s->hub->all->methods, value);
@@ -341,12 +347,6 @@ static void open_call(struct stream *st)
     st->route = is_export(g) ? g->method->path : NULL;
     st->is_plain = is_export(g) && g->method == s->otlp_http;
     st->is_protobuf = g->is_protobuf;
-    if (!g->is_too_long && (!g->is_post || g->is_grpc == st->is_plain)) {
-        submit_status(st, "415", RW_RPC_UNIMPLEMENTED,
-                      "HTTP/2 is for gRPC with protobuf and OTLP only; everything else is served "
-                      "by HTTP/1.1");
-        return;
-    }
     enum rw_rpc_status status = check_head(g, &why);
     rw_http_settle_tenant(&s->head);
     if (!status && g->method->guard != RW_HTTP_PUBLIC && (why = s->head.tenant_problem))
@@ -363,7 +363,25 @@ static void open_call(struct stream *st)
     st->login = s->log_in(s, st->call);
 }
 
-static struct stream *open_stream(struct rw_grpc_session *s, int32_t id)
+static bool is_call(const struct rw_grpc_session *s)
+{
+    const struct rw_grpc_head *g = &s->grpc;
+    if (g->bytes > RW_HTTP_HEADER_BYTES) /* the type may be among what was dropped */
+        return g->method || g->is_grpc;
+    return g->is_post && g->is_grpc != (g->method && g->method == s->otlp_http);
+}
+
+/* HTTP/1.1 takes much longer URLs. CONNECT has no path. */
+static void open_relay(struct stream *st, bool has_body)
+{
+    struct rw_grpc_session *s = st->session;
+    if (s->grpc.bytes > RW_HTTP_HEADER_BYTES || !s->relay_head.path.n)
+        nghttp2_submit_rst_stream(s->h2, 0, st->id, NGHTTP2_HTTP_1_1_REQUIRED);
+    else if (!(st->relay = rw_grpc_relay_new(s, st->id, has_body)))
+        nghttp2_submit_rst_stream(s->h2, 0, st->id, NGHTTP2_REFUSED_STREAM);
+}
+
+static struct stream *open_stream(struct rw_grpc_session *s, int32_t id, bool has_body)
 {
     struct stream *st = rw_alloc(sizeof(*st));
     if (!st || nghttp2_session_set_stream_user_data(s->h2, id, st)) {
@@ -374,7 +392,10 @@ static struct stream *open_stream(struct rw_grpc_session *s, int32_t id)
     *st = (struct stream){.session = s, .id = id};
     rw_list_push(&s->streams, &st->link);
     s->n_streams++;
-    open_call(st);
+    if (is_call(s))
+        open_call(st);
+    else
+        open_relay(st, has_body);
     return st;
 }
 
@@ -395,8 +416,11 @@ static int take_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *arg
         s->taken = rw_load_be64(frame->ping.opaque_data);
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA)
         return 0;
-    struct stream *st = is_request(frame) ? open_stream(s, id) : stream_of(h2, id);
-    if (!st || !st->call || !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
+    const bool is_last = frame->hd.flags & NGHTTP2_FLAG_END_STREAM;
+    struct stream *st = is_request(frame) ? open_stream(s, id, !is_last) : stream_of(h2, id);
+    if (st && st->relay && is_last)
+        rw_grpc_relay_end_request(st->relay);
+    if (!st || !st->call || !is_last)
         return 0;
     if (st->is_plain)
         put_message(st);
@@ -443,6 +467,10 @@ static int take_data(nghttp2_session *h2, uint8_t flags, int32_t id, const uint8
 {
     struct stream *st = stream_of(h2, id);
     (void)flags, (void)arg;
+    if (st && st->relay) {
+        rw_grpc_relay_take_data(st->relay, rw_slice(p, n));
+        return 0;
+    }
     if (st && st->call) {
         take_messages(st, rw_slice(p, n));
         st->owed += n;
@@ -458,6 +486,7 @@ static void free_stream(struct stream *st)
         rw_rpc_hold(st->call, &st->held, 0);
         rw_rpc_close_now(st->call);
     }
+    rw_grpc_relay_free(st->relay);
     st->session->n_streams--;
     rw_list_remove(&st->link);
     rw_buf_deinit(&st->framer.body);
@@ -511,10 +540,12 @@ int rw_grpc_session_init(struct rw_grpc_session *s)
 void rw_grpc_session_deinit(struct rw_grpc_session *s)
 {
     nghttp2_session_del(s->h2);
+    s->h2 = NULL;
     for (struct rw_link *it; (it = rw_list_pop(&s->streams));)
         free_stream(RW_CONTAINER(it, struct stream, link));
     rw_list_remove(&s->flush.link);
     rw_buf_deinit(&s->export_head);
+    rw_grpc_relay_deinit_head(&s->relay_head);
     rw_buf_deinit(&s->out);
 }
 

@@ -1,5 +1,5 @@
-/* gRPC on one HTTP/2 connection, without its socket: bytes go in, calls are made, bytes come out.
- */
+/* One HTTP/2 connection, without its socket: bytes go in, calls are made, bytes come out. Requests
+ * other than gRPC and OTLP are relayed (relay.h). */
 #pragma once
 
 #include "broker/rpc/door.h"
@@ -20,6 +20,9 @@ struct rw_grpc_session {
     const struct rw_rpc_method *otlp_http;
     void (*warn_rejected)(struct rw_grpc_session *s, const char *route, int status,
                           const char *why);
+    /* For requests that are relayed; as rw_http_tunnel_open(). */
+    struct rw_http_tunnel *(*open_tunnel)(struct rw_grpc_session *s, void (*changed)(void *arg),
+                                          void *arg);
 
     struct rw_buf out;
     struct rw_http_request head; /* what HTTP's rules of access look at, of the last request */
@@ -27,7 +30,7 @@ struct rw_grpc_session {
     /* Bytes of answers: all, those before the last ping, and before the last that was answered. */
     uint64_t sent, pinged, taken;
 
-    /* session.c's. */
+    /* session.c's and relay.c's. */
     struct nghttp2_session *h2;
     struct rw_link streams;
     struct rw_grpc_head {
@@ -39,6 +42,10 @@ struct rw_grpc_session {
         char encoding[32];
     } grpc;
     struct rw_buf export_head; /* see struct rw_rpc_export */
+    struct rw_grpc_relay_head {
+        struct rw_buf method, path, lines, cookies;
+        bool has_authority, has_length;
+    } relay_head;
     size_t out_max;
 };
 

@@ -11,6 +11,7 @@
 #include "broker/grpc/session.h"
 #include "broker/http/login.h"
 #include "broker/http/subrequest.h"
+#include "broker/http/tunnel.h"
 #include "broker/http/warnings.h"
 #include "broker/rpc/otlp.h"
 
@@ -99,6 +100,16 @@ static void *log_in(struct rw_grpc_session *s, struct rw_rpc_call *call)
 static void log_out(void *login)
 {
     rw_http_login_free(login);
+}
+
+/* The server has its own deadlines for the request, and checks its sender. */
+static struct rw_http_tunnel *open_tunnel(struct rw_grpc_session *s, void (*changed)(void *arg),
+                                          void *arg)
+{
+    struct connection *c = connection_of(s);
+    c->busy_us = rw_shard_now_us(c->http->shard);
+    c->has_served = true;
+    return rw_http_tunnel_open(c->http, changed, arg);
 }
 
 /* ---- out ---- */
@@ -225,6 +236,7 @@ void rw_grpc_connection(struct rw_http_call *http)
     c->session.server = rw_http_server_of(http);
     c->session.otlp_http = &rw_rpc_otlp_http;
     c->session.warn_rejected = warn_rejected;
+    c->session.open_tunnel = open_tunnel;
     /* The check of the host's name is against web pages. No browser speaks cleartext HTTP/2, and
      * over TLS the broker picks HTTP/1.1 if the client offers it. */
     memcpy(c->session.head.host, "localhost", sizeof("localhost"));

@@ -64,23 +64,30 @@ static void look_for_room(struct rw_shard *s, struct rw_msg *m)
     rw_free(n);
 }
 
-void rw_http_accepted(void *http, struct rw_sock *take_sock)
+void rw_http_welcome(struct rw_http_front *here, struct rw_http_front *home,
+                     struct rw_sock *take_sock)
 {
-    struct rw_http *h = http;
+    struct rw_http *h = home->http;
     /* Those that look for room hold descriptors too. */
     struct newcomer *n = h->count < 2 * h->count_max ? rw_alloc(sizeof(*n)) : NULL;
     if (!n) {
         rw_sock_close(take_sock);
         return;
     }
-    /* While the broker starts, only the first knows the users that may scrape it. */
-    h->last_home = h->serving ? (h->last_home + 1) % h->args.broker->n_fronts : 0;
     *n = (struct newcomer){.msg.run = look_for_room,
                            .sock = take_sock,
-                           .home = &h->fronts[h->last_home],
+                           .home = home,
                            .needs_room = h->count++ >= h->count_max};
-    if (n->home == h->fronts)
+    if (home == here)
         look_for_room(n->home->shard, &n->msg);
     else
         rw_shard_send(n->home->shard, &n->msg);
+}
+
+void rw_http_accepted(void *http, struct rw_sock *take_sock)
+{
+    struct rw_http *h = http;
+    /* While the broker starts, only the first knows the users that may scrape it. */
+    h->last_home = h->serving ? (h->last_home + 1) % h->args.broker->n_fronts : 0;
+    rw_http_welcome(h->fronts, &h->fronts[h->last_home], take_sock);
 }

@@ -263,7 +263,7 @@ static void read_some(struct rw_http_conn *c)
         return;
     }
     if (c->phase == RW_HTTP_READING && !c->parse.begun && n >= 4 && !memcmp(c->in, "PRI ", 4) &&
-        c->http->args.broker->service->http2) {
+        c->http->args.broker->service->http2 && !rw_http_is_tunnel(c->sock)) {
         begin_http2(c, n);
         return;
     }
@@ -375,7 +375,8 @@ void rw_http_take_socket(struct rw_http_front *f, struct rw_http_front *home,
     c->parse.admit = rw_http_admit;
     c->call = (struct rw_http_call){.req = &c->parse.req, .peer = take_sock->peer};
     join_front(c, f);
-    if (!rw_gate_accept(f->shard, rw_gate_of(f->shard->broker, RW_GATE_HTTP), &c->sock) ||
+    if ((!rw_http_is_tunnel(c->sock) &&
+         !rw_gate_accept(f->shard, rw_gate_of(f->shard->broker, RW_GATE_HTTP), &c->sock)) ||
         rw_sock_attach(c->sock, loop_of(c), on_ready, c) != RW_OK) {
         rw_http_drop(c);
         return;

@@ -196,6 +196,13 @@ void rw_http_end_call(struct rw_http_conn *c);
 
 /* For the listener. */
 void rw_http_accepted(void *http, struct rw_sock *take_sock);
+/* On the shard of `here`: finds room for a new connection, beginning at `home`, or closes it. */
+void rw_http_welcome(struct rw_http_front *here, struct rw_http_front *home,
+                     struct rw_sock *take_sock);
+
+/* ---- tunnel.c ---- */
+
+bool rw_http_is_tunnel(const struct rw_sock *s);
 
 /* ---- subrequest.c ---- */
 

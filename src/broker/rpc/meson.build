@@ -76,5 +76,6 @@ rpc_sources = files(
   '../grpc/framing.c',
   '../grpc/http1_route.c',
   '../grpc/export.c',
+  '../grpc/relay.c',
   '../grpc/session.c',
   '../grpc/socket.c')
