@@ -344,18 +344,27 @@ static void start_stream(struct rw_http_call *call, struct stream *s, struct rw_
         end_stream(s, &err);
 }
 
+/* The time that the query's relative times count from. */
+static int64_t read_now_ms(struct rw_http_call *call, struct rw_err *err)
+{
+    int64_t now_ns = -1;
+    rw_param_time_ns(call, "now", RW_POINT_OF_HTTP, &now_ns, err);
+    return now_ns >= 0 ? now_ns / NS_PER_MS : rw_shard_wall_ms(call->shard);
+}
+
 static void answer_query(struct rw_http_call *call, bool field_names)
 {
     struct stream *s = rw_arena_alloc(&call->arena, sizeof(*s));
     struct rw_str text = rw_http_param(call, "query");
     struct rw_query *q = NULL;
     struct rw_err err = {0};
+    const int64_t now_ms = read_now_ms(call, &err);
     int format = RW_OUTPUT_NDJSON;
     if (!s)
         rw_err_set(&err, RW_E_NOMEM, "out of memory");
     else if (text.n < 0)
         rw_err_set(&err, RW_E_INVAL, "the parameter query is missing; * finds everything");
-    else if (rw_query_parse(text, rw_shard_wall_ms(call->shard), &q, &err) == RW_OK)
+    else if (!err.code && rw_query_parse(text, now_ms, &q, &err) == RW_OK)
         apply_params(call, q, &err);
     const int64_t skip = q ? read_skip(call, q, &err) : 0;
     rw_param_choice(call, "format", "ndjson|csv|text", &format, &err);

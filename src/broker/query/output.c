@@ -319,6 +319,8 @@ void rw_result_put_status(struct rw_result_output *o, const char *type,
         rw_json_uint(&j, "skipped_by_time", progress->skipped_by_time);
         rw_json_uint(&j, "work_us", progress->work_us);
         rw_json_uint(&j, "elapsed_us", progress->elapsed_us);
+        if (o->query->step_ms)
+            rw_json_int(&j, "step_ms", o->query->step_ms);
     }
     if (key)
         rw_json_cstr(&j, key, text);
