@@ -47,7 +47,7 @@ cli_sources = files(
   'backup/cmd_cluster_restore.c',
   'backup/mirroring.c', 'backup/cmd_cluster_mirror.c', 'backup/cmd_cluster_promote.c',
   'logger/syslog_line.c', 'logger/output.c', 'logger/cmd_logger.c', 'logger/cmd_check.c', 'logger/cmd_rescue.c',
-  'dlq/dead_letter.c', 'dlq/frameworks.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
+  'dlq/dead_letter.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
   'search/request.c', 'search/print.c', 'search/cmd_search.c',
   'schema/decoder.c', 'schema/encoder.c', 'schema/subjects.c', 'schema/cmd_subjects.c', 'schema/cmd_register.c', 'schema/cmd_settings.c',
   'schema/registry.c', 'schema/cmd_take_over.c',

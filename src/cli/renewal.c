@@ -1,17 +1,12 @@
 /* See renewal.h. */
 #include "cli/renewal.h"
 
-#include <inttypes.h>
-#include "batch/dead_letter.h"
 #include "client/retention.h"
 #include "os/os.h"
 
-/* Short enough for any practical retention, and long enough to leave live records alone. */
-enum { GUESSED_LIMIT_MS = 2 * 60 * 1000 };
-
 void rw_renewal_init(struct rw_renewal *r, struct rw_cluster *cluster, const char *topic)
 {
-    *r = (struct rw_renewal){.limit_ms = GUESSED_LIMIT_MS};
+    *r = (struct rw_renewal){.limit_ms = RW_GUESSED_AGE_LIMIT_MS};
     r->is_guessed = !rw_topic_age_limit(cluster, topic, &r->limit_ms);
 }
 
@@ -35,14 +30,7 @@ bool rw_renewal_apply(struct rw_renewal *r, struct rw_cli *cli, const char *topi
     const int64_t now_ms = rw_wall_ms(rw_os_env()->clock);
     if (!is_due(r, record->timestamp, now_ms))
         return false;
-    bool has_own_time = false; /* from an earlier renewal, or as a dead letter */
-    for (size_t i = 0; i < *n; i++)
-        has_own_time |= rw_str_is(headers[i].key, RW_DLQ_TIMESTAMP);
-    const int len = snprintf(r->own_time, sizeof(r->own_time), "%" PRId64, record->timestamp);
-    if (!has_own_time)
-        headers[(*n)++] = (struct rw_record_header){RW_STR_LIT(RW_DLQ_TIMESTAMP),
-                                                    rw_slice(r->own_time, (size_t)len)};
-    record->timestamp = now_ms;
+    rw_record_renew(record, now_ms, headers, n, r->own_time);
     if (!r->has_told)
         rw_cli_note(cli, "old records get the current time in %s, because %s", topic,
                     r->is_guessed ? "its retention.ms cannot be read without DescribeConfigs"

@@ -1,11 +1,7 @@
-/*
- * Retention goes by timestamps, so an old record that a command writes to a topic could be deleted
- * at the next check, unread. Such a record is renewed: it gets the current time, and keeps its own
- * in the header RW_DLQ_TIMESTAMP.
- */
+/* Decides which of the records that a command writes are renewed (batch/renewal.h). */
 #pragma once
 
-#include "batch/batch.h"
+#include "batch/renewal.h"
 #include "cli/connect.h"
 
 /* Of one target topic. */
@@ -16,7 +12,7 @@ struct rw_renewal {
      * lasts as long as its original, and keeps its time. */
     bool outlasts_source;
     bool has_told;
-    char own_time[24]; /* the value of the last header */
+    char own_time[RW_RENEWAL_DIGITS]; /* the value of the last header */
 };
 
 void rw_renewal_init(struct rw_renewal *r, struct rw_cluster *cluster, const char *topic);

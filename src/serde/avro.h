@@ -109,7 +109,13 @@ RW_MUST int rw_avro_decode_named(const struct rw_avro *avro, struct rw_slice dat
                                  struct rw_buf *out, bool *ret_has_choice);
 RW_MUST int rw_avro_encode(const struct rw_avro *avro, struct rw_str json, bool names_branches,
                            struct rw_buf *out, struct rw_err *ret_err);
-/* See rw_schema_name_branches() and rw_schema_from_branches(). */
+/* For an edit of the data that decodes to `bare`, and with the names of its branches to `named`. */
+RW_MUST int rw_avro_encode_edit(const struct rw_avro *avro, struct rw_str json,
+                                const struct rw_tree *bare, const struct rw_tree *named,
+                                struct rw_buf *out, struct rw_err *ret_err);
+/* See rw_schema_from_edit(), rw_schema_name_branches() and rw_schema_from_branches(). */
+RW_MUST int rw_avro_from_edit(const struct rw_avro *avro, struct rw_str json,
+                              struct rw_slice original, struct rw_buf *out, struct rw_err *ret_err);
 RW_MUST int rw_avro_name_branches(const struct rw_avro *avro, struct rw_slice data,
                                   struct rw_str json, struct rw_buf *out);
 RW_MUST int rw_avro_from_branches(const struct rw_avro *avro, struct rw_str branches,

@@ -62,3 +62,25 @@ int rw_avro_from_branches(const struct rw_avro *avro, struct rw_str branches, st
     rw_buf_deinit(&data);
     return out->failed ? RW_E_NOMEM : rc;
 }
+
+int rw_avro_from_edit(const struct rw_avro *avro, struct rw_str json, struct rw_slice original,
+                      struct rw_buf *out, struct rw_err *ret_err)
+{
+    struct rw_arena arena = {0};
+    struct rw_buf bare = {0}, named = {0};
+    const struct rw_tree *a = NULL, *b = NULL;
+    bool has_choice = false;
+    int rc = rw_avro_to_json(avro, original, &bare, NULL);
+    rc = rc ? rc : rw_avro_decode_named(avro, original, &named, &has_choice);
+    rc = bare.failed || named.failed ? RW_E_NOMEM : rc;
+    if (!rc && has_choice) {
+        rc = rw_tree_parse(&arena, text_of(&bare), RW_TREE_STRICT, &a, NULL);
+        rc = rc ? rc : rw_tree_parse(&arena, text_of(&named), RW_TREE_STRICT, &b, NULL);
+    }
+    rc = rc ? rw_err_set(ret_err, rc, "the original does not decode")
+            : rw_avro_encode_edit(avro, json, a, b, out, ret_err);
+    rw_arena_deinit(&arena);
+    rw_buf_deinit(&bare);
+    rw_buf_deinit(&named);
+    return rc;
+}

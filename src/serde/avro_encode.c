@@ -6,6 +6,7 @@
  */
 #include "serde/avro.h"
 
+#include <float.h>
 #include <math.h>
 #include "base/base64.h"
 #include "base/text.h"
@@ -19,6 +20,12 @@ enum form { DATA, DEFAULT, DEFAULT_TO_CHECK };
 /* Bad input for which no other branch of a union is to be tried. */
 enum { E_FINAL = RW_E_TOO_BIG };
 
+/* What stood in the place of a value before an edit, without and with the names of its branches.
+ * Both are NULL if nothing did. */
+struct origin {
+    const struct rw_tree *bare, *named;
+};
+
 struct encoder {
     struct rw_buf *out;
     size_t out_max;
@@ -26,6 +33,7 @@ struct encoder {
     bool is_raw, names_branches;
     int64_t steps_left; /* the branches of unions are tried, and defaults may hold defaults */
     unsigned depth;
+    struct origin was;
     struct rw_err *err;
 };
 
@@ -193,10 +201,41 @@ static int encode_symbol(struct encoder *e, const struct rw_avro_type *t, const 
 static int encode_value(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
                         const struct rw_place *place);
 
+static struct origin member_origin(struct origin of, struct rw_str name)
+{
+    const struct origin o = {rw_tree_find(of.bare, name), rw_tree_find(of.named, name)};
+    return o.bare && o.named ? o : (struct origin){0};
+}
+
+/* Elements may have been added, removed or moved, so an equal one is looked for near *next.
+ * Without one, this is taken for an edit of the element at *next. */
+static struct origin element_origin(struct encoder *e, struct origin of, const struct rw_tree *v,
+                                    uint32_t *next)
+{
+    enum { NEAR = 16 };
+    const uint32_t n = rw_tree_is(of.bare, RW_JSON_ARRAY) && rw_tree_is(of.named, RW_JSON_ARRAY) &&
+                               of.bare->n == of.named->n
+                           ? of.bare->n
+                           : 0;
+    uint32_t at = *next;
+    for (uint32_t k = 0; n > 0 && k <= 2 * NEAR; k++, e->steps_left--) {
+        const uint32_t i = k % 2 ? *next + (k + 1) / 2 : *next - k / 2;
+        if (i < n && rw_tree_compare(&of.bare->items[i], v) == 0) {
+            at = i;
+            break;
+        }
+    }
+    if (at >= n)
+        return (struct origin){0};
+    *next = at + 1;
+    return (struct origin){&of.bare->items[at], &of.named->items[at]};
+}
+
 static int encode_record(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
                          const struct rw_place *record)
 {
     const enum form form = e->form;
+    const struct origin was = e->was;
     int rc = RW_OK;
     for (uint32_t i = 0; form == DATA && i < v->n; i++, e->steps_left--)
         if (!rw_avro_member(t, v->items[i].name))
@@ -210,6 +249,7 @@ static int encode_record(struct encoder *e, const struct rw_avro_type *t, const 
         if (!given && !field->fallback)
             return rw_place_wrong(&place, e->err, "the field is missing, and has no default");
         e->form = !given && form == DATA ? DEFAULT : form;
+        e->was = given ? member_origin(was, field->name) : (struct origin){0};
         rc = encode_value(e, field->type, given ? given : field->fallback, &place);
         e->form = form;
     }
@@ -219,12 +259,16 @@ static int encode_record(struct encoder *e, const struct rw_avro_type *t, const 
 static int encode_items(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
                         const struct rw_place *place)
 {
+    const struct origin was = e->was;
+    uint32_t next = 0;
     int rc = RW_OK;
     if (v->n)
         put_long(e, v->n);
     for (uint32_t i = 0; !rc && i < v->n; i++) {
         if (t->kind == RW_AVRO_MAP)
             put_string(e, v->items[i].name);
+        e->was = t->kind == RW_AVRO_MAP ? member_origin(was, v->items[i].name)
+                                        : element_origin(e, was, &v->items[i], &next);
         rc = encode_value(e, t->members[0].type, &v->items[i],
                           &(struct rw_place){place, v->items[i].name, i});
     }
@@ -335,6 +379,30 @@ static int encode_bare(struct encoder *e, const struct rw_avro_type *t, const st
                           rw_tree_kind_text(v));
 }
 
+/* Whether a changed number has more digits than the branch is sure to keep. */
+static bool may_be_rounded(const struct rw_avro_type *branch, const struct rw_tree *v,
+                           const struct rw_tree *old)
+{
+    const int32_t digits = branch->kind == RW_AVRO_FLOAT ? FLT_DIG : DBL_DIG;
+    return (branch->kind == RW_AVRO_FLOAT || branch->kind == RW_AVRO_DOUBLE) &&
+           v->text.n > digits && rw_tree_compare(v, old) != 0;
+}
+
+/* RW_E_INVAL: the value had no branch before the edit, or that branch does not take it now. */
+static int encode_in_old_branch(struct encoder *e, const struct rw_avro_type *t,
+                                const struct rw_tree *v, const struct rw_place *place)
+{
+    const struct origin was = e->was;
+    const uint32_t old = was.named ? named_branch(e, t, was.named) : t->n;
+    int rc = RW_E_INVAL;
+    if (was.named && old < t->n && !may_be_rounded(t->members[old].type, v, was.bare)) {
+        e->was.named = was.named->items;
+        rc = encode_branch(e, t, old, v, place);
+    }
+    e->was = (struct origin){0};
+    return rc;
+}
+
 static int encode_union(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
                         const struct rw_place *place)
 {
@@ -343,7 +411,10 @@ static int encode_union(struct encoder *e, const struct rw_avro_type *t, const s
     e->steps_left -= t->n / 8;
     if (named < t->n && e->names_branches)
         return encode_branch(e, t, named, v->items, place);
-    const int rc = encode_bare(e, t, v, place, &taken);
+    int rc = encode_in_old_branch(e, t, v, place);
+    if (rc != RW_E_INVAL)
+        return rc;
+    rc = encode_bare(e, t, v, place, &taken);
     if (named == t->n || (rc && rc != RW_E_INVAL))
         return rc;
     return rc ? encode_branch(e, t, named, v->items, place)
@@ -400,6 +471,7 @@ static int encode_value(struct encoder *e, const struct rw_avro_type *t, const s
                               rw_tree_kind_text(v), rw_avro_kind_names[t->kind]);
     e->depth += is_level;
     const int rc = encode_by_kind(e, t, v, place);
+    e->was = (struct origin){0}; /* it was this value's alone */
     e->depth -= is_level;
     return rc;
 }
@@ -425,13 +497,14 @@ int rw_avro_check_default(const struct rw_avro_member *field, int64_t *steps,
     return rc;
 }
 
-int rw_avro_encode(const struct rw_avro *avro, struct rw_str json, bool names_branches,
-                   struct rw_buf *out, struct rw_err *ret_err)
+static int encode_json(const struct rw_avro *avro, struct rw_str json, bool names_branches,
+                       struct origin was, struct rw_buf *out, struct rw_err *ret_err)
 {
     struct encoder e = {.out = out,
                         .is_raw = rw_avro_is_raw(avro),
                         .names_branches = names_branches,
                         .steps_left = 1000000 + INT64_C(64) * json.n,
+                        .was = was,
                         .err = ret_err};
     struct rw_arena arena = {0};
     const struct rw_tree *v;
@@ -440,6 +513,18 @@ int rw_avro_encode(const struct rw_avro *avro, struct rw_str json, bool names_br
         rc = encode_whole(&e, avro->top, v, NULL);
     rw_arena_deinit(&arena);
     return rc;
+}
+
+int rw_avro_encode(const struct rw_avro *avro, struct rw_str json, bool names_branches,
+                   struct rw_buf *out, struct rw_err *ret_err)
+{
+    return encode_json(avro, json, names_branches, (struct origin){0}, out, ret_err);
+}
+
+int rw_avro_encode_edit(const struct rw_avro *avro, struct rw_str json, const struct rw_tree *bare,
+                        const struct rw_tree *named, struct rw_buf *out, struct rw_err *ret_err)
+{
+    return encode_json(avro, json, false, (struct origin){bare, named}, out, ret_err);
 }
 
 int rw_avro_from_json(const void *parsed, struct rw_str message, struct rw_str json,

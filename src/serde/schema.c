@@ -212,6 +212,17 @@ int rw_schema_from_json(const struct rw_schema *s, struct rw_str message, struct
     return end_output(rc, out, before, ret_err);
 }
 
+int rw_schema_from_edit(const struct rw_schema *s, struct rw_str message, struct rw_str json,
+                        struct rw_slice original, struct rw_buf *out, struct rw_err *ret_err)
+{
+    const size_t before = out->n;
+    /* That also rejects a message for Avro, and too much JSON. */
+    if (s->format != RW_SCHEMA_AVRO || message.n >= 0 || json.n > RW_SCHEMA_DECODED_MAX)
+        return rw_schema_from_json(s, message, json, out, ret_err);
+    const int rc = rw_avro_from_edit(s->parsed, json, original, out, ret_err);
+    return end_output(rc, out, before, ret_err);
+}
+
 int rw_schema_name_branches(const struct rw_schema *s, struct rw_slice data, struct rw_str json,
                             struct rw_buf *out)
 {

@@ -88,6 +88,11 @@ bool rw_schema_record_name(const struct rw_schema *s, struct rw_slice path,
 /* `message` is the name of one of Protobuf's messages, or null for the first. */
 RW_MUST int rw_schema_from_json(const struct rw_schema *s, struct rw_str message,
                                 struct rw_str json, struct rw_buf *out, struct rw_err *ret_err);
+/* The same for JSON that was decoded from `original` and then edited. Each value of an Avro union
+ * stays in its branch if that still takes it. */
+RW_MUST int rw_schema_from_edit(const struct rw_schema *s, struct rw_str message,
+                                struct rw_str json, struct rw_slice original, struct rw_buf *out,
+                                struct rw_err *ret_err);
 
 /* `json` is what `data` has decoded to. If it does not tell the branches of Avro's unions, this
  * adds it again with {"BRANCH": value} for their values; else nothing. RW_E_NOMEM. */

@@ -118,6 +118,40 @@ def _():
         fails("INVALID_ARGUMENT", "entity is missing", c.SetQuota)
         c.SetQuota(entity=ann, unset=["request_percentage"])
         same([], list(c.ListQuotas().quotas))
+        typed = {"set": {"consumer_byte_rate": "1 MB"}, "typed_entity": True, "typed_rates": True}
+        fails("INVALID_ARGUMENT", "space", c.SetQuota, entity=[{**ann[0], "name": "a "}], **typed)
+        c.SetQuota(entity=[{**ann[0], "name": "*"}], **typed)
+        (q,) = c.ListQuotas().quotas
+        same([False], [e.HasField("name") for e in q.entity])
+        same({"consumer_byte_rate": "1000000"}, dict(q.rates))
+
+
+@scenario("dead letters are read with their reasons, and as their replays")
+def _():
+    def letter(**fields):
+        named = [{"name": f"rollway.dlq.{k}", "value": v.encode()} for k, v in fields.items()]
+        return {"value": b"v", "headers": [{"name": "own", "value": b"1"}, *named]}
+
+    with GrpcBroker() as b:
+        c = b.rpc
+        c.CreateTopic(topic="t", partitions=2, settings={"retention.ms": "1d"})
+        c.Produce(topic="t.dlq", records=[
+            letter(reason="why", topic="t", partition="1", timestamp="1000"), letter(),
+            letter(topic="t", omitted="record"), letter(topic="gone")])
+        same({"t": False, "t.dlq": True},
+             {t.name: t.dead_letters for t in c.ListTopics().topics if not t.internal})
+        read = c.Read(topic="t.dlq", decode=True).records
+        same(["why", None, "", ""],
+             [r.dead_letter.reason if r.HasField("dead_letter") else None for r in read])
+        replays = c.Read(topic="t.dlq", replay=True).replays
+        same([("t", 1, 0), ("t", 0, 1), ("", None, 2), ("gone", None, 3)],
+             [(r.topic, r.partition if r.HasField("partition") else None, r.record.offset)
+              for r in replays])
+        same([("own", b"1"), ("rollway.dlq.replayed", b"1"), ("rollway.dlq.timestamp", b"1000")],
+             [(h.name, h.value) for h in replays[0].record.headers])
+        same(read[1].time_ms, replays[1].record.time_ms)
+        fails("NOT_FOUND", "does not exist", c.Produce, topic="gone", records=[{}], must_exist=True)
+        fails("INVALID_ARGUMENT", "exclude", c.Read, topic="t", replay=True, decode=True)
 
 
 @scenario("limits of a prefix are set, reject writes, and are removed")

@@ -32,6 +32,7 @@ void rw_rpc_get_access(struct rw_rpc_call *call)
     out.user = rw_rpc_text(call, rw_str(call->caller.who.name));
     out.why_no_changes = rw_rpc_text(call, rw_str(call->caller.limits.why_no_changes));
     out.ingests = strcmp(rw_config_broker(call->shard->config)->http_ingest, "off") != 0;
+    out.enforced = rw_config_broker(call->shard->config)->access.has_authorizer;
     out.tiers = rw_config_broker(call->shard->config)->cold.is_enabled;
     out.cluster = list_operations(call, RW_ON_CLUSTER, RW_CLUSTER_NAME, &out.n_cluster);
     out.topic = list_operations(call, RW_ON_TOPIC, rw_str(in->topic), &out.n_topic);

@@ -98,6 +98,8 @@ static void add_move(struct rw_rpc_call *call, Pb__GetClusterResponse *out,
         return;
     m->topic = t->name;
     m->partition = index;
+    if (p->leader >= 0)
+        RW_PB_SET(m, leader, p->leader);
     m->replicas = rw_rpc_ids(call, p->replicas, p->n_replicas, &m->n_replicas);
     m->adding = rw_rpc_ids(call, p->adding, p->n_adding, &m->n_adding);
     m->removing = rw_rpc_ids(call, p->removing, p->n_removing, &m->n_removing);

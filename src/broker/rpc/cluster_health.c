@@ -142,6 +142,16 @@ static void show(struct rw_rpc_call *call, const struct rw_health_findings *foun
         rw_rpc_add_finding(call, list, n, "and %d more", found->more);
 }
 
+/* The findings differ from each other, so show() has kept them all, in their order. */
+static void show_causes(struct rw_rpc_call *call, const struct rw_health_findings *found,
+                        Pb__GetClusterResponse *out)
+{
+    out->causes = (const char **)rw_rpc_array(call, out->n_problems, sizeof(*out->causes));
+    for (size_t i = 0; out->causes && i < out->n_problems; i++)
+        out->causes[out->n_causes++] =
+            i < (size_t)found->n ? rw_rpc_text(call, rw_str(found->of[i].cause)) : "more";
+}
+
 void rw_rpc_judge(struct rw_rpc_call *call, const struct rw_rpc_examination *x,
                   Pb__GetClusterResponse *out)
 {
@@ -169,6 +179,7 @@ void rw_rpc_judge(struct rw_rpc_call *call, const struct rw_rpc_examination *x,
     if (quorum)
         RW_PB_SET(out, controller_id, quorum->leader_id);
     show(call, &h.problems, &out->problems, &out->n_problems);
+    show_causes(call, &h.problems, out);
     show(call, &h.warnings, &out->warnings, &out->n_warnings);
     show(call, &h.notes, &out->notes, &out->n_notes);
 }

@@ -3,6 +3,7 @@
 #include "broker.pb-c.h"
 #include "broker/rpc/decoding.h"
 #include "broker/rpc/door.h"
+#include "broker/rpc/letters.h"
 #include "broker/rpc/reader.h"
 #include "broker/rpc/spans.h"
 
@@ -91,14 +92,18 @@ static bool is_in_range(struct rw_rpc_call *call, const struct rw_rpc_reader *r)
 static void send_page(struct rw_rpc_call *call, const struct rw_buf *records)
 {
     struct consuming *c = call->state;
+    const Pb__ReadRequest *in = call->in;
     const size_t begun = rw_rpc_begin(call);
-    rw_buf_add(&call->out, records->p, records->n);
+    if (in->replay)
+        rw_rpc_put_replays(call, in->topic, rw_slice(records->p, records->n), &call->out);
+    else
+        rw_buf_add(&call->out, records->p, records->n);
     rw_rpc_reader_put_next(&c->reader, &call->out);
     for (const struct rw_rpc_span *s = c->spans.of; s < c->spans.of + c->spans.n; s++) {
         rw_pb_put_offset(&call->out, STARTS, s->partition, s->start);
         rw_pb_put_offset(&call->out, ENDS, s->partition, s->end);
     }
-    if (((const Pb__ReadRequest *)call->in)->decode)
+    if (in->decode)
         rw_pb_put_int(&call->out, UNDECODED_OF_READ, c->decoding.undecoded);
     rw_rpc_send(call, begun);
     rw_rpc_end(call);
@@ -155,6 +160,8 @@ void rw_rpc_read(struct rw_rpc_call *call)
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
                     "limit must not be negative, and max_bytes must be from 0 to %d",
                     PAGE_BYTES_MAX);
+    else if (in->replay && in->decode)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "replay and decode exclude each other");
     else if (begin_consuming(call, in->topic, in->partitions, in->n_partitions, in->start,
                              in->uncommitted))
         rw_rpc_repeat(call, begin_page);

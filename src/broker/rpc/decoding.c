@@ -1,6 +1,9 @@
 /* See decoding.h. It works on the messages, so that those who want bytes pay nothing for it. */
 #include "broker/rpc/decoding.h"
 
+#include "base/mem.h"
+#include "broker/rpc/letters.h"
+
 enum { RECORDS = 1, HEADER_NAME = 1, HEADER_VALUE = 2 };
 enum { KEY = 1, VALUE = 2, HEADERS = 3, PARTITION = 5, OFFSET = 6 };
 enum { VALUE_JSON = 7, KEY_JSON = 8, VALUE_SCHEMA_ID = 9, KEY_SCHEMA_ID = 10, DECODE_ERROR = 11 };
@@ -54,6 +57,7 @@ struct shift {
         int32_t id;
     } last[2]; /* by part */
     int failures;
+    struct rw_rpc_record scratch;
 };
 
 static int find_schema(struct shift *s, enum rw_record_part part, struct rw_schema_key key,
@@ -120,6 +124,7 @@ static void add_record(struct shift *s, struct rw_slice message)
     struct rw_buf why = {0};
     struct rw_err err;
     rw_buf_add(&d->out, message.p, message.n);
+    rw_rpc_put_dead_letter(&d->out, message, &s->scratch);
     if (add_part(s, &r, RW_RECORD_KEY, &err))
         rw_buf_printf(&why, "key: %s", err.text);
     if (add_part(s, &r, RW_RECORD_VALUE, &err))
@@ -154,6 +159,7 @@ static void decode_on_worker(struct rw_job *job)
     }
     rw_schema_release(s.last[RW_RECORD_KEY].schema);
     rw_schema_release(s.last[RW_RECORD_VALUE].schema);
+    rw_free(s.scratch.headers);
 }
 
 /* ---- on the call's shard ---- */

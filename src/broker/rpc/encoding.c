@@ -7,15 +7,15 @@
 #include "broker/rpc/methods.h"
 #include "broker/rpc/records.h"
 
-enum { HEADERS = 3, TIME_MS = 4, HEADER_NAME = 1, HEADER_VALUE = 2 };
 /* The work on one record is bounded, so this bounds how long a job keeps others waiting. */
 enum { RECORDS_IN_A_JOB = 32 };
 
 /* The field numbers of the message Record. */
 static const struct {
     const char *name;
-    unsigned bytes, json, schema_id, message;
-} parts[] = {[RW_RECORD_KEY] = {"key", 1, 8, 10, 13}, [RW_RECORD_VALUE] = {"value", 2, 7, 9, 12}};
+    unsigned bytes, json, schema_id, message, original;
+} parts[] = {
+    [RW_RECORD_KEY] = {"key", 1, 8, 10, 13, 16}, [RW_RECORD_VALUE] = {"value", 2, 7, 9, 12, 15}};
 
 struct rw_rpc_encoding {
     struct rw_rpc_call *call;
@@ -40,6 +40,7 @@ struct rw_rpc_encoding {
 struct json_part {
     enum rw_record_part part;
     struct rw_str json, message;
+    struct rw_slice original, header; /* what the JSON is an edit of, and that record's header */
     bool has_id;
     int32_t id;
 };
@@ -55,6 +56,8 @@ static struct json_part read_part(struct rw_slice record, enum rw_record_part pa
             in.json = text;
         } else if (f.number == parts[part].message && text.n > 0) {
             in.message = text;
+        } else if (f.number == parts[part].original && f.type == RW_PB_BYTES) {
+            in.original = f.bytes;
         } else if (f.number == parts[part].schema_id && f.type == RW_PB_VARINT) {
             in.has_id = true;
             in.id = (int32_t)f.value;
@@ -88,6 +91,18 @@ static int choose_schema(const struct rw_rpc_encoding *e, struct json_part *in,
     return RW_OK;
 }
 
+static int encode_json(const struct rw_schema *schema, const struct json_part *in,
+                       struct rw_buf *out, struct rw_err *ret_err)
+{
+    struct rw_framed old;
+    if (!in->original.p)
+        return rw_schema_from_json(schema, in->message, in->json, out, ret_err);
+    if (!rw_framed_by_header(in->original, in->header, &old) || (!old.by_guid && old.id != in->id))
+        return rw_err_set(ret_err, RW_E_INVAL, "%s_original does not name that schema",
+                          parts[in->part].name);
+    return rw_schema_from_edit(schema, in->message, in->json, old.data, out, ret_err);
+}
+
 static int encode_part(struct rw_rpc_encoding *e, struct json_part in)
 {
     struct rw_schema *schema = NULL;
@@ -98,7 +113,7 @@ static int encode_part(struct rw_rpc_encoding *e, struct json_part in)
         return rw_err_set(&e->err, rc, "%s_json: %s", parts[in.part].name, err.text);
     rw_buf_clear(&e->bytes);
     rw_framed_add_prefix(&e->bytes, in.id);
-    rc = rw_schema_from_json(schema, in.message, in.json, &e->bytes, &err);
+    rc = encode_json(schema, &in, &e->bytes, &err);
     const struct rw_slice bytes = rw_slice(e->bytes.p, e->bytes.n);
     rc = rc ? rc : rw_framed_check_readable(bytes, schema, &e->scratch, &err);
     rw_schema_release(schema);
@@ -111,33 +126,27 @@ static int encode_part(struct rw_rpc_encoding *e, struct json_part in)
     return RW_OK;
 }
 
-/* Consumers would prefer such a header to the id before the new bytes. */
-static void drop_schema_headers(struct rw_rpc_record *r, enum rw_record_part part)
+/* Consumers would prefer such a header to the id before the new bytes. Returns the value of the
+ * last one. */
+static struct rw_slice drop_schema_headers(struct rw_rpc_record *r, enum rw_record_part part)
 {
+    struct rw_slice last = {0};
     size_t kept = 0;
     for (size_t i = 0; i < r->n_headers; i++)
         if (!rw_str_eq(r->headers[i].key, rw_framed_header_name(part)))
             r->headers[kept++] = r->headers[i];
+        else
+            last = r->headers[i].value;
     r->n_headers = kept;
+    return last;
 }
 
 static int add_part(struct rw_rpc_encoding *e, struct rw_slice bytes, struct json_part in)
 {
-    if (bytes.p)
-        rw_pb_put_bytes(&e->out, parts[in.part].bytes, bytes);
     if (bytes.p || !in.json.p)
         return RW_OK;
-    drop_schema_headers(&e->record, in.part);
+    in.header = drop_schema_headers(&e->record, in.part);
     return encode_part(e, in);
-}
-
-static void add_header(struct rw_buf *out, const struct rw_record_header *h)
-{
-    const size_t opened = rw_pb_open(out, HEADERS);
-    rw_pb_put_bytes(out, HEADER_NAME, rw_slice(h->key.p, (size_t)h->key.n));
-    if (h->value.p)
-        rw_pb_put_bytes(out, HEADER_VALUE, h->value);
-    rw_pb_close(out, opened);
 }
 
 static int add_record(struct rw_rpc_encoding *e, const struct rw_pb_field *f)
@@ -149,9 +158,7 @@ static int add_record(struct rw_rpc_encoding *e, const struct rw_pb_field *f)
     const size_t opened = rw_pb_open(&e->out, e->records_field);
     rc = add_part(e, r->key, read_part(f->bytes, RW_RECORD_KEY));
     rc = rc ? rc : add_part(e, r->value, read_part(f->bytes, RW_RECORD_VALUE));
-    rw_pb_put_int(&e->out, TIME_MS, r->timestamp);
-    for (size_t i = 0; i < e->record.n_headers; i++)
-        add_header(&e->out, &e->record.headers[i]);
+    rw_rpc_record_put_contents(&e->out, &e->record);
     rw_pb_close(&e->out, opened);
     return e->out.failed ? RW_E_NOMEM : rc;
 }

@@ -320,6 +320,8 @@ static void measure_group(struct rw_rpc_group *g, const struct rw_offsets_row *r
             o->deleted = rw_lag_deleted(o->committed, rows[i].start);
             RW_PB_SET(o, lag, waiting + o->deleted);
         }
+        if (waiting >= 0 && o->committed < 0)
+            RW_PB_SET(o, uncommitted, waiting);
         /* Without a commit, only its member knows where it is: the sum counts all records. */
         is_known &= o->committed < 0 ? waiting >= 0 : o->has_lag_case != 0;
         sum += o->committed < 0 ? waiting : o->lag;

@@ -39,6 +39,19 @@ void rw_rpc_list_limits(struct rw_rpc_call *call)
     rw_rpc_reply(call, &out);
 }
 
+static void take_present_limits(struct rw_rpc_call *call, const char *prefix,
+                                int64_t of[RW_LIMIT_KINDS])
+{
+    struct rw_limit_set set;
+    if (rw_prefix_usage_of(call->shard, &call->arena, &set)) {
+        rw_rpc_no_memory(call);
+        return;
+    }
+    for (size_t i = 0; i < set.n; i++)
+        if (rw_str_is(rw_limits_pattern(&set.at[i]), prefix))
+            memcpy(of, set.at[i].of, sizeof(set.at[i].of));
+}
+
 void rw_rpc_set_limits(struct rw_rpc_call *call)
 {
     const Pb__SetLimitsRequest *in = call->in;
@@ -46,11 +59,16 @@ void rw_rpc_set_limits(struct rw_rpc_call *call)
     int64_t of[RW_LIMIT_KINDS];
     struct rw_err err;
     rw_limits_clear(of);
-    for (size_t i = 0; !problem && i < in->n_limits; i++)
-        if (rw_limit_read(
-                (struct rw_pair){rw_str(in->limits[i]->key), rw_str(in->limits[i]->value)}, of,
-                &err))
+    if (in->keep_others)
+        take_present_limits(call, in->prefix, of);
+    for (size_t i = 0; !problem && i < in->n_limits; i++) {
+        const struct rw_pair limit = {rw_str(in->limits[i]->key), rw_str(in->limits[i]->value)};
+        const int kind = rw_limit_named(limit.name);
+        if (in->keep_others && kind >= 0 && limit.value.n == 0)
+            of[kind] = -1;
+        else if (rw_limit_read(limit, of, &err))
             problem = err.text;
+    }
     if (problem) {
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "%s", problem);
         return;

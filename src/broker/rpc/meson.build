@@ -39,6 +39,7 @@ rpc_sources = files(
   'reader.c',
   'consume.c',
   'decoding.c',
+  'letters.c',
   'member.c',
   'commits.c',
   'pace.c',

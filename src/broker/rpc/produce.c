@@ -34,13 +34,14 @@ struct head {
     bool has_partition;
     int32_t partition;
     uint64_t sequence;
+    bool must_exist;
 };
 
 #define HEAD_OF(in)                                                                                \
     (struct head)                                                                                  \
     {                                                                                              \
         (in)->topic, (in)->producer, (in)->has_partition_case != 0, (in)->partition,               \
-            (in)->sequence                                                                         \
+            (in)->sequence, (in)->must_exist                                                       \
     }
 
 struct partition_write {
@@ -378,7 +379,10 @@ static void begin_round(struct rw_rpc_call *call)
     if (!check_head(call, &h))
         return;
     if (!t) {
-        create_topic(call, h.topic);
+        if (h.must_exist)
+            (void)rw_rpc_topic(call, h.topic); /* which fails the call */
+        else
+            create_topic(call, h.topic);
         return;
     }
     const uint32_t turn = call->hub->turn;

@@ -1,9 +1,8 @@
 /* ListQuotas reads the image. SetQuota goes through this broker's handler. */
-#include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include "admin.pb-c.h"
 #include "admin/access.h"
+#include "auth/typed.h"
 #include "broker/rpc/methods.h"
 #include "broker/rpc/to_brokers.h"
 
@@ -46,12 +45,25 @@ void rw_rpc_list_quotas(struct rw_rpc_call *call)
 
 static double parse_rate(struct rw_rpc_call *call, const char *key, const char *text)
 {
-    char *end;
-    const double rate = strtod(text, &end);
-    if (*end || !isfinite(rate) || rate <= 0)
+    const Pb__SetQuotaRequest *in = call->in;
+    const int with_units_of = in->typed_rates ? rw_quota_key_named(rw_str(key)) : -1;
+    double rate = 0;
+    if (!rw_quota_typed_rate(with_units_of, text, &rate))
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "%.100s must be a number above 0, not '%.100s'",
                     key, text);
     return rate;
+}
+
+static struct rw_pair parse_name(struct rw_rpc_call *call, const Pb__QuotaName *of)
+{
+    struct rw_pair p = {rw_str(of->type), of->has_name_case ? rw_str(of->name) : RW_STR_NULL};
+    if (!((const Pb__SetQuotaRequest *)call->in)->typed_entity)
+        return p;
+    p.value = rw_quota_typed_name(p.value);
+    const char *doubt = rw_quota_doubt(rw_quota_part_named(p.name), p.value);
+    if (doubt)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "'%.100s': %s", of->name, doubt);
+    return p;
 }
 
 void rw_rpc_set_quota(struct rw_rpc_call *call)
@@ -65,9 +77,7 @@ void rw_rpc_set_quota(struct rw_rpc_call *call)
     if (call->has_ended)
         return;
     for (size_t i = 0; i < in->n_entity; i++)
-        whose[i] = (struct rw_pair){rw_str(in->entity[i]->type), in->entity[i]->has_name_case
-                                                                     ? rw_str(in->entity[i]->name)
-                                                                     : RW_STR_NULL};
+        whose[i] = parse_name(call, in->entity[i]);
     for (size_t i = 0; i < in->n_set; i++)
         rates[n++] = (struct rw_rate_change){
             rw_str(in->set[i]->key), .value = parse_rate(call, in->set[i]->key, in->set[i]->value)};

@@ -119,6 +119,26 @@ int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r)
     return p == end ? RW_OK : read_other_fields(rw_slice(p, (size_t)(end - p)), r);
 }
 
+static void add_header(struct rw_buf *out, const struct rw_record_header *h)
+{
+    const size_t opened = rw_pb_open(out, HEADERS);
+    rw_pb_put_bytes(out, HEADER_NAME, rw_slice(h->key.p, (size_t)h->key.n));
+    if (h->value.p)
+        rw_pb_put_bytes(out, HEADER_VALUE, h->value);
+    rw_pb_close(out, opened);
+}
+
+void rw_rpc_record_put_contents(struct rw_buf *out, const struct rw_rpc_record *r)
+{
+    if (r->record.key.p)
+        rw_pb_put_bytes(out, KEY, r->record.key);
+    if (r->record.value.p)
+        rw_pb_put_bytes(out, VALUE, r->record.value);
+    rw_pb_put_int(out, TIME_MS, r->record.timestamp);
+    for (size_t i = 0; i < r->n_headers; i++)
+        add_header(out, &r->headers[i]);
+}
+
 /* The size is computed first, so that key and value are copied once. */
 static size_t size_of_bytes(struct rw_slice bytes)
 {

@@ -13,6 +13,8 @@ struct rw_rpc_record {
 
 /* RW_E_INVAL, RW_E_NOMEM. RW_E_UNSUPPORTED: it was read, but has JSON in place of bytes. */
 RW_MUST int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r);
+/* The reverse: adds its key, value, time and headers to a message that is open. */
+void rw_rpc_record_put_contents(struct rw_buf *out, const struct rw_rpc_record *r);
 /* As the field of that number, which is below 16. */
 void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,
                          const struct rw_record *r);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include "admin.pb-c.h"
 #include "admin/nodes.h"
+#include "batch/letter.h"
 #include "broker/registry/schemas.h"
 #include "broker/rpc/cold.h"
 #include "broker/rpc/to_brokers.h"
@@ -50,9 +51,13 @@ static void describe_retention(struct rw_rpc_call *call, Pb__Topic *topic,
 static void describe_topic(struct rw_rpc_call *call, struct topic_survey *s,
                            const struct rw_meta_topic *t)
 {
+    char id[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(t->id, id);
     s->first_rows[s->n_topics] = s->offsets.n;
     Pb__Topic *topic = s->topics[s->n_topics++];
     topic->name = rw_rpc_text(call, rw_str(t->name));
+    topic->id = rw_rpc_text(call, rw_str(id));
+    topic->dead_letters = rw_dead_is_topic_name(t->name);
     topic->internal = rw_topic_is_internal(rw_str(t->name));
     topic->partitions = t->n_partitions;
     topic->cold = rw_rpc_cold_of(call, t, t->n_partitions);

@@ -8,14 +8,6 @@
 
 #define OP(name) (1u << RW_OP_##name)
 
-struct rw_acl rw_cli_acl_resource(int8_t resource, struct rw_str name, bool has_patterns)
-{
-    const bool is_prefix = has_patterns && name.n > 1 && name.p[name.n - 1] == '*';
-    return (struct rw_acl){.resource = resource,
-                           .pattern = is_prefix ? RW_ACL_PREFIXED : RW_ACL_LITERAL,
-                           .name = {name.p, name.n - is_prefix}};
-}
-
 int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
                          struct rw_acl **ret_resources, int *ret_n)
 {
@@ -29,24 +21,16 @@ int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_pa
         const char *option = rw_acl_resource_name(kinds[k]);
         for (int i = 0; i < rw_cli_count(cli, option); i++) {
             all[n] =
-                rw_cli_acl_resource(kinds[k], rw_str(rw_cli_list(cli, option, i)), has_patterns);
+                rw_acl_typed_resource(kinds[k], rw_str(rw_cli_list(cli, option, i)), has_patterns);
             if (all[n++].name.n == 0)
                 return rw_cli_usage(cli, "--%s needs a name; '*' matches all names", option);
         }
     }
     if (rw_cli_has(cli, "cluster"))
-        all[n++] = rw_cli_acl_resource(RW_ON_CLUSTER, RW_CLUSTER_NAME, false);
+        all[n++] = rw_acl_typed_resource(RW_ON_CLUSTER, RW_CLUSTER_NAME, false);
     *ret_resources = all;
     *ret_n = n;
     return RW_EXIT_OK;
-}
-
-struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user)
-{
-    const char *after = user;
-    while (rw_text_is_letter(*after))
-        after++;
-    return rw_str(*after == ':' ? user : rw_arena_printf(arena, RW_USER_PREFIX "%s", user));
 }
 
 int rw_cli_acl_check_principal(struct rw_cli *cli, struct rw_str principal)
@@ -120,15 +104,7 @@ int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
 
 void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl)
 {
-    struct rw_acl_hosts hosts;
-    const bool is_every = acl->pattern == RW_ACL_LITERAL && rw_str_is(acl->name, "*");
-    const char *why = NULL;
-    if (!is_every && acl->name.n > 0 && memchr(acl->name.p, '*', (size_t)acl->name.n))
-        why = "the * in its name is a literal character, not a wildcard";
-    else if (!rw_acl_hosts(acl->host, &hosts))
-        why = "its host is not an IP address, and host names are not resolved";
-    else
-        why = rw_principal_problem(acl->principal);
+    const char *why = rw_acl_doubt(acl);
     if (!why)
         return;
     struct rw_buf text = {0};

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "auth/acls.h"
+#include "auth/typed.h"
 #include "cli/connect.h"
 
 /* clang-format off */
@@ -13,14 +14,10 @@
     {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL}
 /* clang-format on */
 
-/* An ACL with only its resource set. */
-struct rw_acl rw_cli_acl_resource(int8_t resource, struct rw_str name, bool has_patterns);
 /* The resources that the options name, as ACLs with nothing else set; in the arena. With
  * `has_patterns`, a '*' at the end of a name makes it a prefix. */
 int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
                          struct rw_acl **ret_resources, int *ret_n);
-/* "User:ann" for "ann". What begins with a type, as "Group:devs" does, stays as it is. */
-struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user);
 /* A usage error unless somebody can have this principal. */
 int rw_cli_acl_check_principal(struct rw_cli *cli, struct rw_str principal);
 /* The operation of that name; else a usage error. */

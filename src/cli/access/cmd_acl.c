@@ -50,7 +50,7 @@ static int acls_named(struct rw_cli *cli, struct rw_arena *arena, struct rw_acl 
             cli, "specify a resource: --topic, --group, --transactional-id or --cluster");
     uint32_t *bits = rw_arena_array(arena, (size_t)n_resources, sizeof(*bits));
     struct rw_acl *acls = rw_arena_array(arena, (size_t)n_resources * 32, sizeof(*acls));
-    like.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
+    like.principal = rw_acl_typed_principal(arena, rw_cli_operand(cli, 0));
     /* Kafka's tools can store other types, and those must be removable. */
     if (rw_cli_command(cli) != &rw_cmd_acl_remove &&
         (code = rw_cli_acl_check_principal(cli, like.principal)))
@@ -200,7 +200,7 @@ static int fetch_listed(struct rw_cli_client *client, struct rw_arena *arena, st
     struct rw_acl filter = RW_ACL_FILTER_ALL, *resources = NULL;
     int n = 0, code = rw_cli_acl_resources(cli, arena, true, &resources, &n);
     if (rw_cli_operand_count(cli) > 0)
-        filter.principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
+        filter.principal = rw_acl_typed_principal(arena, rw_cli_operand(cli, 0));
     if (!code && n == 0)
         return rw_cli_acls_fetch(client, arena, &filter, set);
     for (int i = 0; !code && i < n; i++) {

@@ -17,7 +17,7 @@ struct question {
 
 static int read_asker(struct rw_cli *cli, struct rw_arena *arena, struct rw_principal *who)
 {
-    struct rw_str name = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
+    struct rw_str name = rw_acl_typed_principal(arena, rw_cli_operand(cli, 0));
     const int code = rw_cli_acl_check_principal(cli, name);
     if (rw_text_skip(&name, RW_USER_PREFIX)) {
         who->name = name.p;

@@ -37,8 +37,11 @@ static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
     if (part >= 0 && !value)
         return rw_cli_usage(cli, "write %s=NAME, or '%s=*' for the default", text, text);
     if (part >= 0) {
-        c->parts[c->n_parts++] = (struct rw_pair){
-            name, strcmp(value, RW_QUOTA_DEFAULT) != 0 ? rw_str(value) : RW_STR_NULL};
+        const struct rw_str who = rw_quota_typed_name(rw_str(value));
+        const char *doubt = c->removes ? NULL : rw_quota_doubt(part, who);
+        if (doubt)
+            rw_cli_note(cli, "warning: '%s' may not work as intended: %s", text, doubt);
+        c->parts[c->n_parts++] = (struct rw_pair){name, who};
         c->is_of_ip |= part == RW_QUOTA_IP;
         rw_buf_printf(&c->whose, "%s%s", c->whose.n ? " " : "", text);
         return RW_EXIT_OK;
@@ -48,7 +51,7 @@ static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
     if (c->removes && value)
         return rw_cli_usage(cli, "specify the quota to remove without a value: %.*s", name.n,
                             name.p);
-    if (!c->removes && (!value || !rw_cli_quota_rate(key, value, &op->value)))
+    if (!c->removes && (!value || !rw_quota_typed_rate(key, value, &op->value)))
         return rw_cli_usage(cli, "%.*s needs a number above 0, as in %.*s=%s", name.n, name.p,
                             name.n, name.p, key <= RW_QUOTA_FETCH ? "10MB" : "50");
     return RW_EXIT_OK;

@@ -1,5 +1,4 @@
 /* The entries of acls, quotas and limits, with the words of the commands of those names. */
-#include <math.h>
 #include <strings.h>
 #include "auth/principal.h"
 #include "cli/access/acls.h"
@@ -33,7 +32,7 @@ static int read_resources(struct rw_declared_reader *r, const struct rw_yaml *ma
         else if (read_flag(r, map, key))
             name = RW_CLUSTER_NAME;
         if (name.n >= 0)
-            resources[n++] = rw_cli_acl_resource((int8_t)kind, name, has_patterns);
+            resources[n++] = rw_acl_typed_resource((int8_t)kind, name, has_patterns);
     }
     if (n == 0)
         rw_declared_reject(r, map->line,
@@ -94,7 +93,7 @@ void rw_declared_read_acl(struct rw_declared_reader *r, const struct rw_yaml *ma
     if (r->err.code)
         return;
     const struct rw_str principal =
-        rw_cli_acl_principal(r->all->arena, allowed.n > 0 ? allowed.p : denied.p);
+        rw_acl_typed_principal(r->all->arena, allowed.n > 0 ? allowed.p : denied.p);
     if (rw_principal_problem(principal))
         rw_declared_reject(r, map->line, "%s", rw_principal_problem(principal));
     read_operations(r, map, resources, n, bits);
@@ -137,7 +136,7 @@ void rw_declared_read_quota(struct rw_declared_reader *r, const struct rw_yaml *
         if (is_of_ip != (key == RW_QUOTA_CONNECTIONS))
             rw_declared_reject(r, map->line, "%s is %s", name,
                                is_of_ip ? "not for an ip" : "only for an ip");
-        else if (!rw_cli_quota_rate(key, text.p, &rate) || !isfinite(rate))
+        else if (!rw_quota_typed_rate(key, text.p, &rate))
             rw_declared_reject(r, map->line, "%s needs a number above 0, not '%.100s'", name,
                                text.p);
         else

@@ -74,8 +74,8 @@ static int change_quota(const struct sender *to, const struct rw_step *s)
     for (int part = 0; part < RW_QUOTA_PARTS; part++) {
         const struct rw_str name = s->item->whose[part];
         if (name.n >= 0)
-            whose[n++] = (struct rw_pair){rw_str(rw_quota_part_names[part]),
-                                          rw_str_is(name, RW_QUOTA_DEFAULT) ? RW_STR_NULL : name};
+            whose[n++] =
+                (struct rw_pair){rw_str(rw_quota_part_names[part]), rw_quota_typed_name(name)};
     }
     for (size_t i = 0; i < s->n_differences; i++) {
         const struct rw_difference *d = &s->differences[i];

@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "cli/dlq/frameworks.h"
 #include "cli/dlq/sources.h"
 #include "cli/gone.h"
 #include "cli/record/record_json.h"

@@ -11,9 +11,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "base/murmur2.h"
 #include "base/out_of_memory.h"
-#include "cli/dlq/frameworks.h"
 #include "cli/dlq/sources.h"
 #include "cli/renewal.h"
 #include "client/admin/one_topic.h"
@@ -89,14 +87,6 @@ static bool chosen(const struct replay *r, const struct rw_dead_letter *l)
     return true;
 }
 
-static bool has_record(const struct rw_dead_letter *l)
-{
-    for (int i = 0; i < l->n_headers; i++)
-        if (rw_str_is(l->headers[i].key, RW_DLQ_OMITTED))
-            return l->refused.p;
-    return true;
-}
-
 static int check_conditions(struct rw_cli *cli)
 {
     for (int i = 0; i < rw_cli_count(cli, "where"); i++) {
@@ -114,52 +104,12 @@ static int check_conditions(struct rw_cli *cli)
 /* ---- where to ---- */
 
 /* False: it does not say, and its name does not tell. */
-static bool target_topic(const struct replay *r, const struct rw_dead_letter *l, char topic[250])
+static bool target_topic(const struct replay *r, const struct rw_dead_letter *l,
+                         char topic[RW_DEAD_TOPIC_SIZE])
 {
     const char *to = rw_cli_string(r->cli, "to", NULL);
-    size_t n = strlen(l->topic), suffix = sizeof(RW_DLQ_SUFFIX) - 1;
-    if (to)
-        return snprintf(topic, 250, "%s", to) < 250;
-    if (l->from_topic.p && l->from_topic.n > 0 && l->from_topic.n < 250 &&
-        !memchr(l->from_topic.p, 0, l->from_topic.n)) {
-        memcpy(topic, l->from_topic.p, l->from_topic.n);
-        topic[l->from_topic.n] = 0;
-        return true;
-    }
-    if (l->from_topic.p || n <= suffix || n - suffix >= 250 ||
-        !rw_name_ends(l->topic, RW_DLQ_SUFFIX))
-        return false;
-    memcpy(topic, l->topic, n - suffix);
-    topic[n - suffix] = 0;
-    return true;
-}
-
-/* The one it came from, when the topic has it; else the one of its key, as every producer would
- * choose; else any, but always the same. */
-static int32_t target_partition(const struct replay *r, const struct rw_dead_letter *l, int32_t n)
-{
-    int64_t partition = rw_dead_number(l->from_partition);
-    if (!rw_cli_has(r->cli, "to") && partition >= 0 && partition < n)
-        return (int32_t)partition;
-    if (l->key.p)
-        return rw_murmur2_partition(l->key, n);
-    return l->partition % n;
-}
-
-/* Its own headers, without those of dead letters, and how often it was replayed. count: 24 bytes
- * that stay as long as the headers. */
-static size_t target_headers(struct replay *r, const struct rw_dead_letter *l, char count[24])
-{
-    size_t n = 0;
-    for (int i = 0; i < l->n_headers; i++)
-        if (!rw_text_begins(l->headers[i].key, RW_DLQ_PREFIX) &&
-            !rw_dead_is_framework_header(l, l->headers[i].key))
-            r->headers[n++] = l->headers[i];
-    int len =
-        snprintf(count, 24, "%" PRId64, l->replayed < INT32_MAX ? l->replayed + 1 : INT32_MAX);
-    r->headers[n++] =
-        (struct rw_record_header){RW_STR_LIT(RW_DLQ_REPLAYED), rw_slice(count, (size_t)len)};
-    return n;
+    return to ? snprintf(topic, RW_DEAD_TOPIC_SIZE, "%s", to) < RW_DEAD_TOPIC_SIZE
+              : rw_dead_source_topic(l, topic);
 }
 
 /* ---- rounds ---- */
@@ -231,9 +181,9 @@ static int end_round(struct replay *r)
 static int send_letter(struct replay *r, const struct rw_dead_letter *l, const char *topic,
                        int32_t partition)
 {
-    char count[24];
+    char count[RW_DEAD_DIGITS];
     struct rw_record record = {.timestamp = l->timestamp, .key = l->key, .value = l->value};
-    size_t n = target_headers(r, l, count);
+    size_t n = rw_dead_replay_headers(l, r->headers, count);
     struct counter *counter = counter_of(r, topic, partition);
     (void)rw_renewal_apply(renewal_of(r, topic), r->cli, topic, &record, r->headers, &n);
     struct sent *s = &r->round[r->n_round];
@@ -276,7 +226,7 @@ static int replay_letter(void *arg, const struct rw_dead_letter *l)
 {
     struct replay *r = arg;
     struct rw_topic *t;
-    char topic[250];
+    char topic[RW_DEAD_TOPIC_SIZE];
     if (!chosen(r, l))
         return RW_OK;
     if (r->most >= 0 && r->done + r->n_round >= r->most)
@@ -285,7 +235,7 @@ static int replay_letter(void *arg, const struct rw_dead_letter *l)
         r->skipped++;
         return RW_OK;
     }
-    if (!has_record(l)) {
+    if (!rw_dead_has_record(l)) {
         r->empty++;
         return RW_OK;
     }
@@ -296,7 +246,7 @@ static int replay_letter(void *arg, const struct rw_dead_letter *l)
     int rc = rw_cluster_get_topic(r->target.cluster, topic, false, &t, &r->client->err);
     if (rc)
         return rc;
-    int32_t partition = target_partition(r, l, t->n_partitions);
+    int32_t partition = rw_dead_replay_partition(l, t->n_partitions, !rw_cli_has(r->cli, "to"));
     if (r->dry || rw_cli_verbose(r->cli))
         print_letter(r, l, topic, partition);
     if (r->dry) {

@@ -4,56 +4,8 @@
 #include <string.h>
 #include "base/mem.h"
 #include "base/out_of_memory.h"
-#include "base/units.h"
-#include "cli/dlq/frameworks.h"
 
 #define WAIT_US 200000
-
-int64_t rw_dead_number(struct rw_slice text)
-{
-    int64_t v;
-    struct rw_str s = {(const char *)text.p, (int32_t)(text.n < 32 ? text.n : 0)};
-    return text.p && rw_units_parse_int(s, &v) && v >= 0 ? v : -1;
-}
-
-bool rw_dead_is(struct rw_slice text, const char *value)
-{
-    return text.p && text.n == strlen(value) && memcmp(text.p, value, text.n) == 0;
-}
-
-static void take_headers(struct rw_dead_letter *l)
-{
-    struct rw_slice replayed = {NULL, 0}, timestamp = {NULL, 0}, key = {0}, value = {0};
-    const struct {
-        const char *key;
-        struct rw_slice *to;
-    } known[] = {{RW_DLQ_REASON, &l->reason},
-                 {RW_DLQ_CODE, &l->code},
-                 {RW_DLQ_TOPIC, &l->from_topic},
-                 {RW_DLQ_PARTITION, &l->from_partition},
-                 {RW_DLQ_OFFSET, &l->from_offset},
-                 {RW_DLQ_TIME, &l->time},
-                 {RW_DLQ_REPLAYED, &replayed},
-                 {RW_DLQ_TIMESTAMP, &timestamp},
-                 {RW_DLQ_REFUSED, &l->refused},
-                 {RW_DLQ_KEY, &key},
-                 {RW_DLQ_VALUE, &value}};
-    for (int i = 0; i < l->n_headers; i++)
-        for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++)
-            if (rw_str_is(l->headers[i].key, known[k].key))
-                *known[k].to = l->headers[i].value;
-    if (!l->from_topic.p && !l->reason.p && !l->code.p)
-        rw_dead_take_framework_headers(l);
-    if (l->refused.p) {
-        l->key = key;
-        l->value = value;
-    }
-    if (rw_dead_number(timestamp) >= 0)
-        l->timestamp = rw_dead_number(timestamp);
-    l->replayed = rw_dead_number(replayed);
-    if (l->replayed < 0)
-        l->replayed = 0;
-}
 
 /* ---- the place ---- */
 
@@ -176,7 +128,7 @@ static int deliver_letter(struct reading *r, struct rw_dead_letter *l)
 {
     l->topic = r->place->topic;
     l->headers = r->headers;
-    take_headers(l);
+    rw_dead_take_headers(l);
     return rw_cli_interrupted() ? RW_E_CANCELED : r->each(r->arg, l);
 }
 

@@ -1,32 +1,16 @@
 /*
- * Dead letters (batch/dead_letter.h), read one after the other from a topic or from a log that the
+ * Dead letters (batch/letter.h), read one after the other from a topic or from a log that the
  * broker appender of the logging library keeps in its spool, and the note of which were replayed.
  */
 #pragma once
 
-#include "batch/dead_letter.h"
+#include "batch/letter.h"
 #include "cli/connect.h"
 #include "cli/log/common.h"
 #include "cli/offsets.h"
 #include "client/consumer.h"
 
-enum { RW_DEAD_HEADERS_MAX = 256, RW_DEAD_DIGITS = 24 };
-
-struct rw_dead_letter {
-    const char *topic; /* of dead letters */
-    int32_t partition;
-    int64_t offset, timestamp;
-    struct rw_slice key, value;
-    const struct rw_record_header *headers; /* all of them */
-    int n_headers;
-    /* Of the headers; p NULL: it has none. */
-    struct rw_slice reason, code, from_topic, from_partition, from_offset, time;
-    struct rw_slice refused; /* `key` and `value` then come from headers too */
-    int64_t replayed;
-    /* frameworks.c's. NULL: the letter has Rollway's headers, or none. */
-    const struct rw_dead_framework *framework;
-    char partition_digits[RW_DEAD_DIGITS], offset_digits[RW_DEAD_DIGITS];
-};
+enum { RW_DEAD_HEADERS_MAX = 256 };
 
 /* Where letters are: a topic (log_dir NULL) or a log. */
 struct rw_dead_place {
@@ -45,10 +29,6 @@ void rw_dead_close(struct rw_dead_place *p);
  * is passed on. Ends at what was the end when the place was opened. */
 RW_MUST int rw_dead_read(struct rw_dead_place *p, const struct rw_offset_range *range,
                          int (*each)(void *arg, const struct rw_dead_letter *letter), void *arg);
-
-/* A header's text as a number that is not negative; -1: it is none. */
-int64_t rw_dead_number(struct rw_slice text);
-bool rw_dead_is(struct rw_slice text, const char *value);
 
 /* ---- what was replayed (replayed.c) ---- */
 

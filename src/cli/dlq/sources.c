@@ -75,20 +75,13 @@ static int from_spool(struct rw_cli *cli, const char *dir, struct rw_dead_places
               : RW_EXIT_OK;
 }
 
-/* Spring Kafka appends -dlt, and older versions of it .DLT. */
-static bool has_dead_letter_name(const char *topic)
-{
-    return rw_name_ends(topic, RW_DLQ_SUFFIX) || rw_name_ends(topic, "-dlq") ||
-           rw_name_ends(topic, "-dlt") || rw_name_ends(topic, ".DLT");
-}
-
 static int from_cluster(struct rw_cli_client *c, struct rw_dead_places *to)
 {
     struct rw_name_list all = {NULL, 0};
     int exit_code = rw_cli_topics(c, 0, false, false, &all);
     bool named = rw_cli_operand_count(c->cli) > 0;
     for (int i = 0; i < all.n && !exit_code; i++)
-        if (named || has_dead_letter_name(all.v[i]))
+        if (named || rw_dead_is_topic_name(all.v[i]))
             rw_name_list_add(&to->topics, all.v[i]);
     rw_name_list_deinit(&all);
     return exit_code;

@@ -244,6 +244,44 @@ static void named_branches_make_a_copy_exact(void **state)
     }
 }
 
+#define AMOUNT  "['null','long','double']"
+#define AMOUNTS "{'type':'array','items':" AMOUNT "}"
+#define TWENTY  "\4\0\0\0\0\0\0\x34\x40" /* in the branch double */
+
+static void an_edit_keeps_branches(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *schema, *json;
+        struct rw_slice before, after;
+    } cases[] = {
+        {RECORD(ID_FIELD ",{'name':'a','type':" AMOUNT "}"), "{'a':20,'id':2}", BYTES("\2" TWENTY),
+         BYTES("\4" TWENTY)},
+        {AMOUNT, "21", BYTES(TWENTY), BYTES("\4\0\0\0\0\0\0\x35\x40")},
+        {AMOUNT, "0.5", BYTES("\2\2"), BYTES("\4\0\0\0\0\0\0\xe0\x3f")},
+        {AMOUNT, "{'long':20}", BYTES(TWENTY), BYTES("\2\x28")},
+        {AMOUNT, "null", BYTES(TWENTY), BYTES("\0")},
+        {AMOUNT, "1", BYTES("\0"), BYTES("\2\2")},
+        {"['float','long']", "16777217", BYTES("\0\0\0\0\0"), BYTES("\2\x82\x80\x80\x10")},
+        {AMOUNTS, "[1,20]", BYTES("\4" TWENTY "\2\2\0"), BYTES("\4\2\2" TWENTY "\0")},
+        {AMOUNTS, "[2,20,1]", BYTES("\6\2\6" TWENTY "\2\2\0"), BYTES("\6\2\4" TWENTY "\2\2\0")},
+        {"[" LIKE("A") "," LIKE("B") "]", "{'id':2}", BYTES("\2\2"), BYTES("\2\4")}};
+    for (size_t i = 0; i < RW_COUNT(cases); i++) {
+        struct rw_schema *s = parsed(AVRO, cases[i].schema);
+        const struct rw_str json = quoted(cases[i].json);
+        struct rw_buf data = {0};
+        assert_int_equal(rw_schema_from_edit(s, RW_STR_NULL, json, cases[i].before, &data, NULL),
+                         RW_OK);
+        if (!rw_slice_eq(rw_slice(data.p, data.n), cases[i].after))
+            fail_msg("%s is encoded in another branch", cases[i].json);
+        assert_int_equal(
+            rw_schema_from_edit(s, RW_STR_NULL, json, rw_slice("\x7e", 1), &data, NULL),
+            RW_E_INVAL);
+        rw_buf_deinit(&data);
+        rw_schema_release(s);
+    }
+}
+
 static void memory_may_be_missing(void **state)
 {
     (void)state;
@@ -265,6 +303,7 @@ int main(void)
         cmocka_unit_test(bad_data_is_refused_in_words),
         cmocka_unit_test(json_is_encoded_without_loss_or_refused),
         cmocka_unit_test(named_branches_make_a_copy_exact),
+        cmocka_unit_test(an_edit_keeps_branches),
         cmocka_unit_test(memory_may_be_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

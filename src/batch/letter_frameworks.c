@@ -1,5 +1,5 @@
-/* See frameworks.h. */
-#include "cli/dlq/frameworks.h"
+/* The headers with which Spring, Kafka Connect and Kafka Streams describe their dead letters. */
+#include "batch/letter.h"
 
 #include <inttypes.h>
 #include <stdio.h>
