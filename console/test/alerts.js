@@ -56,6 +56,23 @@ test("alerts: a search becomes a rule, fires, leads to its lines, is deleted", a
   await page.getByText("There are no rules.").waitFor();
 });
 
+test("alerts: a prefilled rule is accepted, and a deletion leaves the others", async (page) => {
+  for (const [q, name] of [
+    ["first _time:2026-01-31 | sort by n | limit 5", "first"],
+    ["second OR other | count by (_time:1m, service)", "second other"],
+  ]) {
+    await page.goto(`${broker.url}?${new URLSearchParams({ q })}`);
+    await button(page, "Create alert").click();
+    await submit(page, "Create alert");
+    await says(page, `Created the rule ${name}.`);
+  }
+  await button(page, "Delete second other").click();
+  await field(page, /to confirm/).fill("second other");
+  await submit(page, "Delete");
+  await row(page, /^first/).waitFor();
+  await fetch(`${broker.url}loki/api/v1/rules/console/first`, { method: "DELETE" });
+});
+
 test(
   "alerts: a rule that fails does not look quiet",
   async (page) => {

@@ -17,7 +17,7 @@ import {
   Suite,
   timeFrames,
 } from "./frame.js";
-import { Broker, Bucket, PATIENCE_MS } from "./servers.js";
+import { Broker, Bucket, PATIENCE_MS, SECURED } from "./servers.js";
 
 let broker;
 export const suite = new Suite(
@@ -54,13 +54,13 @@ test("an empty broker says what to do; a page that lost its broker says so", [],
   await page.getByRole("link", { name: "greetings" }).click();
   await field(page, "Start").selectOption("live");
   await status(page, "Live, 1 record");
-  await page.route("**/Consume", (route) => route.abort()); // so that it misses the next record
+  await page.route("**/Read", (route) => route.abort()); // so that it misses the next record
   await broker.stop("SIGKILL");
   await says(page, "Unreachable");
   await page.getByText("out of date").waitFor();
   await broker.start();
   await broker.produce("greetings", ["again"]);
-  await page.unroute("**/Consume");
+  await page.unroute("**/Read");
   await row(page, "again").waitFor();
   await status(page, "Live, 2 records");
 });
@@ -235,12 +235,6 @@ test("a tiered topic shows what waits for the bucket, and what is in it", [], as
   }
 });
 
-const SECURED = [
-  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-  "super.users=User:admin",
-  "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
-];
-
 async function visitor(page) {
   const other = await page.context().browser().newPage();
   other.setDefaultTimeout(PATIENCE_MS);
@@ -315,8 +309,7 @@ test(
     await page.getByRole("link", { name: "ACLs" }).click();
     await button(page, "Add ACL").click();
     await field(page, "Principal").fill("User:ann");
-    await field(page, "Resource name").fill("shop-");
-    await field(page, "Match").selectOption("prefix");
+    await field(page, "Resource name").fill("shop-*");
     await submit(page, "Add");
     await row(page, "User:ann Allow read topic beginning with shop-").waitFor();
     await audit(page, "acls");

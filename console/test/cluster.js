@@ -14,7 +14,7 @@ import {
   submit,
   Suite,
 } from "./frame.js";
-import { Cluster, until } from "./servers.js";
+import { Cluster, PATIENCE_MS, until } from "./servers.js";
 
 const cluster = new Cluster();
 // Few partitions for the coordinators, so that the cluster is quick also on a busy machine.
@@ -105,6 +105,73 @@ test("a move is listed with its progress, until it is stopped or done", async (p
   alter("0");
   await until(async () => (await replicas()) === 2);
   await says(page, "No partition is being reassigned.");
+});
+
+test("a stopped move keeps the preferred leader", async (page) => {
+  await cluster.create("kept-leader", 1, 2);
+  const partition = async () =>
+    (await cluster.call("GetTopic", { topic: "kept-leader" })).partitions[0];
+  const [a, b] = (await partition()).replicas;
+  const away = 6 - a - b;
+  const rates = {
+    "leader.replication.throttled.rate": 1,
+    "follower.replication.throttled.rate": 1,
+  };
+  const throttle = Object.entries(rates).flatMap(([key, rate]) => ["--set", `${key}=${rate}`]);
+  for (const line of numbered(0, 16)) await cluster.produce("kept-leader", [line.padEnd(9e5)]);
+  cluster.run("cluster", "config", "set", ...throttle);
+  const all = {
+    "leader.replication.throttled.replicas": "*",
+    "follower.replication.throttled.replicas": "*",
+  };
+  await cluster.call("AlterTopic", { topic: "kept-leader", set: all });
+  await cluster.call("MovePartition", { topic: "kept-leader", replicas: [away, b] });
+  await open(page, { page: "nodes" });
+  await button(page, "Stop the reassignment of kept-leader-0").click();
+  await submit(page, "Stop the reassignment");
+  await says(page, "kept-leader-0 stays where it was.");
+  assert.deepEqual((await partition()).replicas, [a, b]);
+  cluster.run(
+    "cluster",
+    "config",
+    "set",
+    ...Object.keys(rates).flatMap((key) => ["--delete", key]),
+  );
+  await cluster.call("DeleteTopic", { topic: "kept-leader" });
+});
+
+test("when a node stops: problems are grouped, a verdict ends, and live goes on", async (page) => {
+  for (let i = 0; i < 6; i++) await cluster.create(`spread-${i}`);
+  await cluster.create("single", 3, 1);
+  const { partitions } = await cluster.call("GetTopic", { topic: "single" });
+  const { controllerId } = await cluster.call("GetCluster");
+  const victim = controllerId === 3 ? 2 : 3;
+  const [lost, kept] = [victim, 1].map(
+    (id) => partitions.find(({ leader }) => leader === id).index,
+  );
+  const live = await page.context().newPage();
+  live.setDefaultTimeout(PATIENCE_MS);
+  await open(live, { page: "topics", topic: "single", from: "live" });
+  await status(live, "Live, 0 records");
+  await cluster.produce("single", numbered(0, 30), lost);
+  await status(live, "Live, 30 records");
+  await open(page, { page: "nodes", node: 1 });
+  await button(page, "May it stop?").click();
+  await page.getByText(/^(Yes|No), node 1 may/).waitFor();
+  cluster.kill(victim);
+  await says(page, "The cluster has changed since you asked. Ask again.");
+  await link(page, "Nodes").first().click();
+  await page.locator("summary", { hasText: /under-replicated and \d+ more like this/ }).waitFor();
+  assert.ok((await page.getByRole("table", { name: "Nodes" }).boundingBox()).y < 430);
+  await audit(page, "causes");
+  await says(live, "Left out: 1 partition without a leader.");
+  await cluster.produce("single", numbered(30, 60), kept);
+  await status(live, "Live, 60 records");
+  cluster.revive();
+  await cluster.whole();
+  await cluster.produce("single", numbered(60, 90), lost);
+  await status(live, "Live, 90 records");
+  await cluster.call("DeleteTopic", { topic: "single" });
 });
 
 test("a node: its disk and settings, whether it may stop, and maintenance", async (page) => {
@@ -263,6 +330,7 @@ test(
     await button(page, "1/3").click();
     await page.locator(".record pre", { hasText: "line 7" }).waitFor();
     await open(page, { page: "topics", topic: "events", from: "live" });
+    await page.mouse.move(0, 0); // rows stay in place under the pointer
     await status(page, "Live, 20 records");
     await cluster.produce("events", ["line 300"]);
     await first(300);
@@ -425,6 +493,7 @@ test("a group's lag rises, and is reset after a preview; its members", async (pa
 test("a queue's dead letters show their reason, and are replayed", async (page) => {
   await cluster.create("jobs", 2);
   await cluster.create("jobs.dlq");
+  await cluster.call("AlterTopic", { topic: "jobs", set: { "retention.ms": "7d" } });
   await moveGroup("workers", "jobs", { edge: "EDGE_OLDEST" }, true);
   cluster.run("group", "config", "workers", "errors.deadletterqueue.topic.name=jobs.dlq");
   const why = { reason: "rejected by a worker", topic: "jobs", partition: "1", timestamp: "1000" };
@@ -446,9 +515,9 @@ test("a queue's dead letters show their reason, and are replayed", async (page) 
   await link(page, "jobs.dlq").click();
   await row(page, /rejected by a worker null b/).waitFor();
   await audit(page, "letters");
-  await button(page, "Replay 2 dead letters").click();
+  await button(page, "Replay all").click();
   await submit(page, "Replay");
-  await says(page, "Replayed 2 dead letters to jobs.");
+  await says(page, /^Replayed 2 dead letters to jobs. Skipped 1, /);
   const summary = ({ partition, value, headers }) =>
     [partition, text(value), ...headers.map((h) => `${h.name}=${text(h.value)}`)].join(" ");
   assert.deepEqual((await read("jobs")).map(summary), [

@@ -10,7 +10,10 @@ const { commonFormat, copyOf, formatFor, guessFormat, previewOf, remarkOn, shown
 const { encoded, encodingFor, headerLine, headersOf, typedAs } = await load("records/encode");
 const { newestOf } = await load("records/newest");
 const { differenceOf } = await load("schemas/difference");
-const { exactly, parsed, SIZE, TIME } = await load("ui/units");
+const { amountOf, exactly, SIZE, TIME } = await load("ui/units");
+
+const { ruleName, ruleQuery, selectionOf, withFilter } = await load("search/query");
+const { bucketsOf, isAdditive } = await load("search/buckets");
 
 const hex = (digits) => new Uint8Array(Buffer.from(digits.replaceAll(" ", ""), "hex"));
 const utf8 = (text) => new Uint8Array(Buffer.from(text));
@@ -216,12 +219,43 @@ export const tests = {
     assert.throws(() => headersOf("=x"), /NAME=VALUE/);
   },
 
+  "a query is taken apart for counts, filters and rules"() {
+    const extract = 'extract "a|<ms> ms"';
+    const query = `n:[1, 5) | ${extract} | filter ms:>9 | count by ms | filter count:>1`;
+    assert.equal(selectionOf(query), `n:[1, 5) | ${extract} | filter ms:>9`);
+    assert.equal(
+      withFilter(`* | ${extract} | count`, "ms", "5"),
+      `* | ${extract} | filter ms:="5" | count`,
+    );
+    assert.equal(withFilter(`a OR b | ${extract}`, "n", "5"), `(a OR b) n:="5" | ${extract}`);
+    for (const [typed, rule] of [
+      ["", "_time:5m"],
+      ['"_time:1h"', '"_time:1h" _time:5m'],
+      ["a _time:1h | sort by n | limit 5", "a _time:1h"],
+      ["a _time:2026-01-31 10:15+01:00", "a _time:5m"],
+      ["* | count by (_time:1m, service)", "_time:5m | count by (service)"],
+      ["* | stats by (_time:1m) avg(took)", "_time:5m | stats avg(took)"],
+      ["* | count by service, _time:1d offset 2h", "_time:5m | count by service"],
+    ])
+      assert.equal(ruleQuery(typed), rule);
+    assert.equal(ruleName('level:error "card declined" now _time:5m | count'), "level error card");
+  },
+
+  "a chart has the empty buckets beside those with groups"() {
+    const groups = [50, 60].map((ms) => ({ time: new Date(ms).toISOString() }));
+    assert.deepEqual(bucketsOf(groups, 10, { from: 15, to: 100 }), [10, 40, 50, 60, 70, 90]);
+    const query = "* | stats sum(n) as all, avg(n) as count_like, max(n), count()";
+    const stats = ["all", "count_like", "max(n)", "count"];
+    assert.deepEqual(
+      stats.map((stat) => isAdditive(stat, query)),
+      [true, false, false, true],
+    );
+  },
+
   "times and sizes are typed with a unit, and shown without loss"() {
-    assert.equal(parsed("1.5 H", TIME), "5400000");
-    assert.equal(parsed("forever", TIME), "-1");
-    for (const typed of ["7", "7 m", "-2 d", "d"]) assert.throws(() => parsed(typed, TIME), /7 d/);
-    for (const value of ["-1", "0", "1000", "1073741824", "86400001", "9223372036854775807"])
-      for (const scale of [TIME, SIZE]) assert.equal(parsed(exactly(value, scale), scale), value);
+    assert.deepEqual([amountOf(" 1.5 h", TIME), amountOf("Forever", TIME)], ["1.5 h", "-1"]);
+    assert.throws(() => amountOf("7", TIME), /7 d/);
+    assert.equal(exactly("9223372036854775807", SIZE), "9223372036854775807 B");
     assert.deepEqual([exactly("5400000", TIME), exactly("1073741824", SIZE)], ["90 min", "1 GiB"]);
   },
 };

@@ -24,6 +24,7 @@ export const link = (page, name) => page.getByRole("link", { name, exact: true }
 export const row = (page, name) => page.getByRole("row", { name });
 export const says = (page, text) => page.getByText(text, { exact: true }).first().waitFor();
 export const status = (page, text) => page.getByRole("status").filter({ hasText: text }).waitFor();
+export const warns = (page, text) => page.getByRole("alert").filter({ hasText: text }).waitFor();
 export const submit = (page, name) => button(page.getByRole("dialog"), name).click();
 
 /** In the open dialog, if there is one. */

@@ -1,7 +1,7 @@
 // Decoded records and the Schemas page, on one broker.
 import assert from "node:assert/strict";
 import { audit, button, field, link, MARKUP, row, says, status, submit, Suite } from "./frame.js";
-import { Broker, until } from "./servers.js";
+import { Broker, SECURED, until } from "./servers.js";
 
 const broker = new Broker();
 export const suite = new Suite(
@@ -77,6 +77,23 @@ test("schemas: typed JSON is encoded, and an edit keeps the record's schema", as
   );
 });
 
+test("schemas: an edit keeps the branches of the other fields' unions", async (page) => {
+  const amount = ["null", "long", "double"];
+  const list = { name: "all", type: { type: "array", items: amount } };
+  const id = await register("unions-value", order({ name: "price", type: amount }, list));
+  const double = "04" + "0000000000003440"; // 20.0
+  const withRest = (note, rest) => Buffer.concat([framed(id, note), Buffer.from(rest, "hex")]);
+  await broker.produce("unions", [{ value: withRest("old", `${double}06020a${double}020e00`) }]);
+  await open(page, { page: "topics", topic: "unions", record: "0/0" });
+  await button(page, "Edit and write again").click();
+  const shown = await field(page, /^Value/).inputValue();
+  await field(page, /^Value/).fill(shown.replace("old", "new").replace("5,", ""));
+  await submit(page, "Write");
+  await status(page, "2 records");
+  const edited = withRest("new", `${double}04${double}020e00`);
+  assert.equal((await stored("unions"))[1].value, edited.toString("base64"));
+});
+
 test("schemas: a group's offset leads to its record, whose strings are unescaped", async (page) => {
   const value = String.raw`{"by":"M\u00fcller \ud83d\ude00","log":"\"C:\\new\"\n\u003cb>at\u202e"}`;
   await broker.produce("stuck", ["done", value]);
@@ -101,7 +118,7 @@ test("schemas: a dead letter of Spring shows its reason and is replayed", async 
   await broker.call("Produce", { topic: "cards-dlt", records: [{ value: btoa("7"), headers }] });
   await open(page, { page: "topics", topic: "cards-dlt" });
   await row(page, "card declined").waitFor();
-  await button(page, "Replay").click();
+  await button(page, "Replay all").click();
   await submit(page, "Replay");
   await says(page, "Replayed 1 dead letter to cards.");
   const [record] = await stored("cards");
@@ -138,14 +155,9 @@ test(
   "schemas: a reader sees her subjects only, and records decode with the registry's routes off",
   async (page) => {
     const own = new Broker();
-    const secured = [
-      "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-      "super.users=User:admin",
-      "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
-    ];
     own.headers = { Authorization: `Basic ${btoa("admin:secret")}` };
     try {
-      await own.start(...secured);
+      await own.start(...SECURED);
       const id = await register("salaries-value", order(), own);
       await register("shop-value", "string", own);
       await own.produce("shop", [{ value: framed(id, "hers") }]);
@@ -157,7 +169,7 @@ test(
       await open(page, { page: "schemas", subject: "salaries-value" }, own);
       await page.getByRole("alert").getByText("Describe").waitFor();
       await own.stop("SIGTERM");
-      await own.start(...secured, "rollway.http.schemas=off");
+      await own.start(...SECURED, "rollway.http.schemas=off");
       await open(page, { page: "topics", topic: "shop" }, own);
       await row(page, '{"note":"hers"}').waitFor();
       await link(page, "Schemas").click();

@@ -11,7 +11,13 @@ import { fileURLToPath } from "node:url";
 export const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 120000);
 const SUPPORT = fileURLToPath(new URL("../../test/support", import.meta.url));
 
-const freePort = (count) =>
+export const SECURED = [
+  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users=User:admin",
+  "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
+];
+
+export const freePort = (count) =>
   Number(
     execFileSync("python3", ["-Bc", `import ports; print(ports.free_port(${count}))`], {
       cwd: SUPPORT,
@@ -33,6 +39,7 @@ export async function until(check) {
 class Server {
   helpers = [];
   headers = {};
+  environment = {};
   writes = 0;
 
   async launch(args, settings) {
@@ -40,6 +47,7 @@ class Server {
     this.data ??= mkdtempSync(join(tmpdir(), "rollway-console-"));
     this.process = spawn(process.env.RW_BIN, [...args, "--data", this.data, ...all], {
       stdio: "ignore",
+      env: { ...process.env, ...this.environment },
     });
     this.exit = once(this.process, "exit");
     this.url = `http://${this.address}/`;

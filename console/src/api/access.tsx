@@ -25,6 +25,9 @@ export const allows = (access: Access | undefined, ...rights: Right[]) =>
 
 export const useMay = (...rights: Right[]) => allows(useAccess(), ...rights);
 
+/** For the end of a sentence which says that there are none. ACLs may hide some. */
+export const useIfVisible = (): string => (useAccess()?.enforced ? " that you may see" : "");
+
 interface Props {
   topic?: string;
   group?: string;

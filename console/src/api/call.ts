@@ -3,7 +3,7 @@ import type { Answers } from "./types";
 
 export type Method = keyof Answers;
 
-const OF_BROKER_SERVICE = ["Produce", "Read", "Consume"];
+const OF_BROKER_SERVICE = ["Produce", "Read"];
 const CODES: Record<number, string> = {
   401: "unauthenticated",
   403: "permission_denied",
@@ -77,13 +77,4 @@ export async function* linesOf(body: NonNullable<Response["body"]>) {
     rest = lines.pop() ?? "";
     yield lines.filter(Boolean);
   }
-}
-
-export async function* stream<M extends Method>(method: M, request: object, signal: AbortSignal) {
-  const { body } = await post(method, request, signal);
-  for await (const lines of body ? linesOf(body) : [])
-    for (const { result, error } of lines.map((line) => JSON.parse(line))) {
-      if (error) throw new Failure(error.code, error.message);
-      if (result) yield result as Answers[M];
-    }
 }

@@ -42,6 +42,7 @@ export interface Move {
   bytes?: Int64;
   copiedBytes?: Int64;
   obstacle: string;
+  leader?: number;
 }
 
 export interface Cluster {
@@ -51,6 +52,7 @@ export interface Cluster {
   controllerId?: number;
   nodes: Node[];
   problems: string[];
+  causes: string[];
   warnings: string[];
   notes: string[];
   topics: number;
@@ -69,6 +71,7 @@ export interface Access {
   group: string[];
   ingests: boolean;
   tiers: boolean;
+  enforced: boolean;
 }
 
 export interface Console {
@@ -136,7 +139,9 @@ export interface NodeTraffic {
 
 export interface Topic {
   name: string;
+  id: string;
   internal: boolean;
+  deadLetters: boolean;
   partitions: number;
   replicationFactor: number;
   underReplicated: number;
@@ -208,6 +213,14 @@ export interface StoredRecord {
   keyMessage?: string;
   valueMessage?: string;
   decodeError?: string;
+  deadLetter?: { reason: string };
+}
+
+/** Without a topic, the dead letter cannot be replayed. */
+export interface Replay {
+  topic: string;
+  partition?: number;
+  record: StoredRecord;
 }
 
 export interface TopicPartitions {
@@ -238,6 +251,7 @@ export interface GroupOffset {
   end?: Int64;
   lag?: Int64;
   lagMs?: Int64;
+  uncommitted?: Int64;
 }
 
 export interface GroupDetail {
@@ -268,6 +282,7 @@ export interface Acl {
   resourceType: string;
   resource: string;
   prefix: boolean;
+  warning?: string;
 }
 
 export interface PrefixLimits {
@@ -319,13 +334,18 @@ export interface Answers {
   SetUser: unknown;
   DeleteUser: unknown;
   ListAcls: { enforced: boolean; acls: Acl[] };
-  CreateAcl: unknown;
+  CreateAcl: { acl: Acl };
   DeleteAcl: unknown;
   ListQuotas: { quotas: Quota[] };
   SetQuota: unknown;
   ListLimits: { prefixes: PrefixLimits[] };
   SetLimits: unknown;
   Produce: { partitions: number[]; offsets: Int64[] };
-  Read: { records: StoredRecord[]; next: ByPartition; starts: ByPartition; ends: ByPartition };
-  Consume: { records: StoredRecord[]; next: ByPartition };
+  Read: {
+    records: StoredRecord[];
+    replays: Replay[];
+    next: ByPartition;
+    starts: ByPartition;
+    ends: ByPartition;
+  };
 }

@@ -1,6 +1,6 @@
 // The Alerts page: what fires, with its lines, and all rules with what is wrong with them.
 import type { ComponentChildren } from "preact";
-import { Link, useAddress } from "../address";
+import { amend, Link, useAddress } from "../address";
 import { Scope, useAccess } from "../api/access";
 import {
   type Alert,
@@ -72,6 +72,7 @@ function AlertCard({ alert }: { alert: Alert }) {
 function DeleteGroup({ group }: { group: RuleGroup }) {
   const run = async () => {
     await deleteGroup(group);
+    amend({ rule: "" });
     return `Deleted ${group.name}.`;
   };
   return (
@@ -171,10 +172,14 @@ function Rules({ groups }: { groups: RuleGroup[] }) {
           rows={rows}
           idOf={({ id }) => id}
           empty={
-            <>
-              There are no rules. Create one from a <Link to={{ page: "search" }}>search</Link>, or
-              with <code>rollway alert load</code>.
-            </>
+            wanted ? (
+              "No rule has this name."
+            ) : (
+              <>
+                There are no rules. Create one from a <Link to={{ page: "search" }}>search</Link>,
+                or with <code>rollway alert load</code>.
+              </>
+            )
           }
         />
       </WithRights>

@@ -20,13 +20,16 @@ const SPAN_MS = 60000;
 
 type Count = "committed" | "end" | "lag" | "lagMs";
 
+/** Without a commit, the lag is all that the partition has, as in the group's total. */
 const known = (row: GroupOffset, field: Count) =>
-  row[field] === "-1" ? undefined : numberOf(row[field]);
+  row[field] === "-1"
+    ? undefined
+    : numberOf(row[field] ?? (field === "lag" ? row.uncommitted : undefined));
 
 const numbers = (name: string, field: Count, format: (n?: number) => string = count) => ({
   name,
-  class: field === "lag" ? "number" : "number wide",
-  width: field === "lag" ? 100 : 140,
+  class: field === "lag" || field === "committed" ? "number" : "number wide",
+  width: field === "lag" ? 80 : field === "committed" ? 110 : 140,
   key: (row: GroupOffset) => known(row, field),
   cell: (row: GroupOffset) => format(known(row, field)),
 });
@@ -34,12 +37,11 @@ const numbers = (name: string, field: Count, format: (n?: number) => string = co
 /** Links to the records that the group reads next, with the first of them open. */
 function Committed({ row }: { row: GroupOffset }): JSX.Element {
   const offset = known(row, "committed");
-  if (offset === undefined) return <>{count(offset)}</>;
-  const [partition, start] = [`${row.partition}`, row.committed];
-  const record = offset < (known(row, "end") ?? 0) ? `${partition}/${start}` : "";
+  const [partition, start] = [`${row.partition}`, `${offset ?? 0}`];
+  const record = (offset ?? 0) < (known(row, "end") ?? 0) ? `${partition}/${start}` : "";
   return (
     <Link to={{ page: "topics", topic: row.topic, partition, from: "offset", start, record }}>
-      {count(offset)}
+      {offset === undefined ? "none" : count(offset)}
     </Link>
   );
 }
@@ -50,7 +52,7 @@ const OFFSET_COLUMNS: Column<GroupOffset>[] = [
     key: (o) => `${o.topic} ${o.partition}`,
     cell: (o) => <TopicLink topic={o.topic} />,
   },
-  { name: "Partition", class: "number", width: 90, cell: ({ partition }) => partition },
+  { name: "Partition", class: "number", width: 76, cell: ({ partition }) => partition },
   { ...numbers("Committed", "committed"), cell: (o) => <Committed row={o} /> },
   numbers("End", "end"),
   numbers("Lag", "lag"),
@@ -66,7 +68,10 @@ const MEMBER_COLUMNS: Column<Member>[] = [
 
 /** The age of the oldest record that waits; unknown if that of one partition is. */
 function oldestMs({ offsets }: GroupDetail) {
-  const ms = offsets.reduce((most, o) => Math.max(most, o.lag === "0" ? 0 : Number(o.lagMs)), 0);
+  const ms = offsets.reduce(
+    (most, o) => Math.max(most, known(o, "lag") === 0 ? 0 : Number(o.lagMs)),
+    0,
+  );
   return Number.isNaN(ms) || !offsets.length ? undefined : ms;
 }
 

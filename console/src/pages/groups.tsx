@@ -1,9 +1,16 @@
 // The lists of groups and queues, of topics with dead letters, and of open transactions.
 import { useMemo } from "preact/hooks";
 import { Link } from "../address";
+import { useIfVisible } from "../api/access";
 import { useEarlierLag } from "../api/history";
 import { usePoll, useSamples } from "../api/poll";
-import { type Group, numberOf, type TopicPartitions, type Transaction } from "../api/types";
+import {
+  type Answers,
+  type Group,
+  numberOf,
+  type TopicPartitions,
+  type Transaction,
+} from "../api/types";
 import { count, counted, duration, printable } from "../ui/format";
 import { Badge, Loaded, Problems, Tabs, Title, Trend } from "../ui/page";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
@@ -21,7 +28,7 @@ export const GroupState = ({ group: { state } }: { group: Group }) => (
 export const partitionsText = (topics: TopicPartitions[]) =>
   topics.map(({ topic, partitions }) => `${topic} (${partitions.join(", ")})`).join(", ");
 
-function List({ groups, topic }: { groups: Group[]; topic?: string }) {
+function List({ groups, problems, topic }: Answers["ListGroups"] & { topic?: string }) {
   const lagsOf = (all: Group[]) => new Map(all.map(({ name, lag }) => [name, numberOf(lag)]));
   const samples = useSamples(groups, lagsOf, TREND_SAMPLES);
   const wanted = useMemo(() => groups.filter((g) => !topic || g.topics.includes(topic)), [groups]);
@@ -56,9 +63,12 @@ function List({ groups, topic }: { groups: Group[]; topic?: string }) {
     },
     { name: "Trend", class: "wide", width: 150, cell: trend },
   ];
-  const none = topic
-    ? "No group has an offset in this topic."
-    : "No consumer has joined a group yet.";
+  const visible = useIfVisible();
+  const none = problems.length
+    ? "No group is known, but some cannot be listed now."
+    : topic
+      ? `No group${visible} has an offset in this topic.`
+      : `There are no groups${visible || " yet"}.`;
   return (
     <>
       <div class="tools">
@@ -83,31 +93,36 @@ export const GroupList = ({ topic }: { topic?: string }) => (
     {({ groups, problems }) => (
       <>
         <Problems problems={problems} />
-        <List groups={groups} topic={topic} />
+        <List groups={groups} problems={problems} topic={topic} />
       </>
     )}
   </Loaded>
 );
 
-const DeadLetters = () => (
-  <Loaded from={usePoll("ListTopics")}>
-    {({ topics }) => (
-      <>
-        <Table
-          label="Dead-letter topics"
-          columns={TOPIC_COLUMNS.filter(({ name }) => ["Topic", "Records", "Size"].includes(name))}
-          rows={topics.filter(({ name }) => name.endsWith(".dlq"))}
-          idOf={({ name }) => name}
-          empty="No topic's name ends in .dlq."
-        />
-        <p class="dim">
-          Open a topic to see why its records failed, and to replay them. The page of a queue links
-          to its own dead-letter topic, whatever its name.
-        </p>
-      </>
-    )}
-  </Loaded>
-);
+function DeadLetters() {
+  const none = `There are no dead-letter topics${useIfVisible()}.`;
+  return (
+    <Loaded from={usePoll("ListTopics")}>
+      {({ topics }) => (
+        <>
+          <Table
+            label="Dead-letter topics"
+            columns={TOPIC_COLUMNS.filter(({ name }) =>
+              ["Topic", "Records", "Size"].includes(name),
+            )}
+            rows={topics.filter(({ deadLetters }) => deadLetters)}
+            idOf={({ name }) => name}
+            empty={none}
+          />
+          <p class="dim">
+            Open a topic to see why its records failed, and to replay them. The page of a queue
+            links to its own dead-letter topic, whatever its name.
+          </p>
+        </>
+      )}
+    </Loaded>
+  );
+}
 
 const TRANSACTION_COLUMNS: Column<Transaction>[] = [
   { name: "Transactional id", key: ({ id }) => id, cell: ({ id }) => printable(id) },
@@ -124,22 +139,27 @@ const TRANSACTION_COLUMNS: Column<Transaction>[] = [
   { name: "Partitions", class: "wide", cell: ({ partitions }) => partitionsText(partitions) },
 ];
 
-const Transactions = () => (
-  <Loaded from={usePoll("ListTransactions")}>
-    {({ transactions, problems }) => (
-      <>
-        <Problems problems={problems} />
-        <Table
-          label="Open transactions"
-          columns={TRANSACTION_COLUMNS}
-          rows={transactions}
-          idOf={({ id }) => id}
-          empty="No transaction is open."
-        />
-      </>
-    )}
-  </Loaded>
-);
+function Transactions() {
+  const none = `No transaction${useIfVisible()} is open.`;
+  return (
+    <Loaded from={usePoll("ListTransactions")}>
+      {({ transactions, problems }) => (
+        <>
+          <Problems problems={problems} />
+          <Table
+            label="Open transactions"
+            columns={TRANSACTION_COLUMNS}
+            rows={transactions}
+            idOf={({ id }) => id}
+            empty={
+              problems.length ? "No transaction is known, but some cannot be listed now." : none
+            }
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
 
 export const Groups = ({ tab }: { tab?: string }) => (
   <>

@@ -1,11 +1,11 @@
 // The limits on the topics of each prefix. The broker reads and checks what is typed.
-import { call } from "../api/call";
+import { call, mistake } from "../api/call";
 import type { PrefixLimits } from "../api/types";
 import { Action, Field, type Values } from "../ui/action";
 import { size, UNKNOWN } from "../ui/format";
 import { Badge } from "../ui/page";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
-import { exactly, parsed, type Scale, SIZE, TIME } from "../ui/units";
+import { amountOf, exactly, type Scale, SIZE, TIME } from "../ui/units";
 
 interface Kind {
   key: string;
@@ -37,17 +37,18 @@ const LimitFields = ({ row }: { row?: PrefixLimits }) => (
         placeholder={kind.scale ? `no limit; or ${kind.scale.example}` : "no limit"}
       />
     ))}
-    <p>These replace all limits of the prefix. To remove them, empty all fields.</p>
+    {row && <p>To remove a limit, empty its field.</p>}
   </>
 );
 
-async function save(prefix: string, values: Values) {
-  const limits = KINDS.flatMap(({ key, scale }) => {
-    const text = values[key]?.trim();
-    return text ? [[key, scale ? parsed(text, scale) : text]] : [];
+async function save(prefix: string, changed: Values) {
+  const limits = KINDS.filter(({ key }) => key in changed).map(({ key, scale }) => {
+    const text = changed[key]?.trim() ?? "";
+    return [key, scale ? amountOf(text, scale) : text];
   });
-  await call("SetLimits", { prefix, limits: Object.fromEntries(limits) });
-  return `${limits.length ? "Saved" : "Removed"} the limits of ${prefix}.`;
+  if (!limits.length) throw mistake("Give or change at least one limit.");
+  await call("SetLimits", { prefix, limits: Object.fromEntries(limits), keepOthers: true });
+  return `Saved the limits of ${prefix}.`;
 }
 
 const AddLimits = () => (
@@ -56,7 +57,7 @@ const AddLimits = () => (
     needs="cluster:alter-configs"
     submit="Add"
     primary
-    run={(values) => save(values.prefix?.trim() ?? "", values)}
+    run={({ prefix = "" }, { changed }) => save(prefix.trim(), changed)}
   >
     <Field label="Prefix" name="prefix" placeholder="shop.*" required />
     <LimitFields />
@@ -69,7 +70,7 @@ const ChangeLimits = ({ row }: { row: PrefixLimits }) => (
     needs="cluster:alter-configs"
     text="Change"
     submit="Save"
-    run={(values) => save(row.prefix, values)}
+    run={(_, { changed }) => save(row.prefix, changed)}
   >
     <LimitFields row={row} />
   </Action>

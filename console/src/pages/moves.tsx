@@ -2,7 +2,7 @@
 import { call, Failure, mistake } from "../api/call";
 import { useCluster } from "../api/poll";
 import { type Move, numberOf, type Partition } from "../api/types";
-import { Action, Field, type Values } from "../ui/action";
+import { Action, Choice, Field, type Submission, type Values } from "../ui/action";
 import { counted, printable, size, UNKNOWN } from "../ui/format";
 import { Badge, Gauge, PartitionLink } from "../ui/page";
 import { type Column, Table } from "../ui/table";
@@ -47,7 +47,8 @@ function NodesToChoose() {
 function MovePartition({ topic, partition }: Place) {
   const name = `${topic}-${partition.index}`;
   const target = partition.replicas.filter((id) => !partition.removing.includes(id));
-  const move = async ({ replicas = "", fewer }: Values) => {
+  const move = async ({ replicas = "", fewer }: Values, { changed }: Submission) => {
+    if (!("replicas" in changed)) throw mistake("Nothing was changed.");
     const ids = replicas.split(/[\s,]+/).filter(Boolean);
     if (!ids.length || ids.some((id) => !/^\d+$/.test(id)))
       throw mistake("Type node ids, such as 2, 3, 1.");
@@ -119,9 +120,16 @@ const ElectUnclean = ({ topic, partition: { index } }: Place) => (
 export const PartitionActions = (place: Place) =>
   place.partition.leader === undefined ? <ElectUnclean {...place} /> : <MovePartition {...place} />;
 
-function CancelMove({ move: { topic, partition } }: { move: Move }) {
-  const cancel = async () => {
+/** A reassignment overwrites the order of the old replicas, and a cancellation leaves it so. */
+function CancelMove({ move: { topic, partition, replicas, adding, leader } }: { move: Move }) {
+  const old = replicas.filter((id) => !adding.includes(id));
+  const cancel = async ({ preferred }: Values) => {
+    const first = Number(preferred ?? old[0]);
     await call("CancelMove", { topic, partition });
+    if (first !== old[0]) {
+      const others = old.filter((id) => id !== first);
+      await call("MovePartition", { topic, partition, replicas: [first, ...others] });
+    }
     return `${topic}-${partition} stays where it was.`;
   };
   return (
@@ -133,6 +141,14 @@ function CancelMove({ move: { topic, partition } }: { move: Move }) {
       run={cancel}
     >
       <p>The partition keeps the replicas that it had, and what was copied is deleted.</p>
+      {old.length > 1 && (
+        <Choice
+          label="Preferred leader"
+          name="preferred"
+          options={old.map(String)}
+          first={old.find((id) => id === leader)?.toString()}
+        />
+      )}
     </Action>
   );
 }

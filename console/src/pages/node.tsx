@@ -1,8 +1,8 @@
 // One node: whether it may stop, its disks, partitions and settings.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { useMay } from "../api/access";
 import { call, failureOf } from "../api/call";
-import { useCluster, usePoll } from "../api/poll";
+import { type Polled, useCluster, usePoll } from "../api/poll";
 import {
   type Answers,
   type Cluster,
@@ -26,20 +26,36 @@ interface Verdict {
   /** Neither: it is being asked. */
   answer?: Answers["MayStop"];
   problem?: string;
+  /** Of the cluster, when it was asked. */
+  state: string;
 }
+
+/** What a verdict depends on. */
+const stateOf = ({ answer, failure }: Polled<Cluster>) =>
+  JSON.stringify([
+    failure?.code,
+    answer?.nodes.map(({ id, up, fenced }) => [id, up, fenced]),
+    answer?.causes,
+    answer?.moves.length,
+    answer?.partitions,
+  ]);
 
 /** The question takes seconds, and its answer holds only for the moment: it is not polled. */
 function useVerdict(node: number): [Verdict | undefined, () => void] {
   const [verdict, setVerdict] = useState<Verdict>();
+  const state = stateOf(useCluster());
   const ask = async () => {
     if (verdict && !verdict.answer && !verdict.problem) return;
-    setVerdict({ at: Date.now() });
+    setVerdict({ at: Date.now(), state });
     const news = await call("MayStop", { node }).then(
       (answer) => ({ answer }),
       (error) => ({ problem: failureOf(error).message }),
     );
-    setVerdict({ ...news, at: Date.now() });
+    setVerdict({ ...news, at: Date.now(), state });
   };
+  const isOutdated = !!verdict?.answer && verdict.state !== state;
+  const outdated = { at: 0, state, problem: "The cluster has changed since you asked. Ask again." };
+  useEffect(() => void (isOutdated && setVerdict(outdated)), [isOutdated]);
   return [verdict, ask];
 }
 
@@ -172,7 +188,14 @@ function findingsOf(cluster: Cluster, id: number): Cluster {
   const names = new RegExp(`\\b(broker|controller|voter) ${id}\\b`);
   const own = (texts: string[]) => texts.filter((text) => names.test(text));
   const { problems, warnings, notes } = cluster;
-  return { ...cluster, problems: own(problems), warnings: own(warnings), notes: own(notes) };
+  const causes = cluster.causes.filter((_, i) => names.test(problems[i] ?? ""));
+  return {
+    ...cluster,
+    causes,
+    problems: own(problems),
+    warnings: own(warnings),
+    notes: own(notes),
+  };
 }
 
 const Summary = ({ node, cluster }: { node: Node; cluster: Cluster }) => (

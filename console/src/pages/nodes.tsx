@@ -3,7 +3,7 @@ import { Link } from "../address";
 import { useCluster, usePoll } from "../api/poll";
 import { type Cluster, type Disk, type Node, numberOf, type Voter } from "../api/types";
 import { count, counted, duration, printable, size, UNKNOWN } from "../ui/format";
-import { Badge, Gauge, Loaded, Problems, Title } from "../ui/page";
+import { Badge, Gauge, Loaded, Title } from "../ui/page";
 import { type Column, Table } from "../ui/table";
 import { ElectPreferred, Moves } from "./moves";
 
@@ -89,26 +89,56 @@ function Quorum() {
   );
 }
 
+/** One line for each cause, which opens to show the others of its kind. */
+function ProblemsByCause({ cluster: { problems, causes } }: { cluster: Cluster }) {
+  const byCause = new Map<string, string[]>();
+  problems.forEach((text, i) => {
+    const cause = causes[i] ?? text;
+    byCause.set(cause, [...(byCause.get(cause) ?? []), printable(text)]);
+  });
+  return problems.length ? (
+    <div role="alert">
+      {[...byCause].map(([cause, [first, ...others]]) =>
+        others.length > 1 ? (
+          <details key={cause}>
+            <summary>
+              {first} <b>and {count(others.length)} more like this</b>
+            </summary>
+            {others.map((text) => (
+              <p>{text}</p>
+            ))}
+          </details>
+        ) : (
+          [first, ...others].map((text) => <p key={text}>{text}</p>)
+        ),
+      )}
+    </div>
+  ) : null;
+}
+
 /** What `rollway cluster health` prints. */
-export const Findings = ({ cluster: { problems, warnings, notes } }: { cluster: Cluster }) => (
-  <>
-    <Problems problems={problems} />
-    {warnings.length + notes.length > 0 && (
-      <section class="remarks" aria-label="Warnings and notes">
-        {warnings.map((text) => (
-          <p>
-            <Badge tone="warn">Warning</Badge> {printable(text)}
-          </p>
-        ))}
-        {notes.map((text) => (
-          <p>
-            <Badge tone="none">Note</Badge> {printable(text)}
-          </p>
-        ))}
-      </section>
-    )}
-  </>
-);
+export function Findings({ cluster }: { cluster: Cluster }) {
+  const { warnings, notes } = cluster;
+  return (
+    <>
+      <ProblemsByCause cluster={cluster} />
+      {warnings.length + notes.length > 0 && (
+        <section class="remarks" aria-label="Warnings and notes">
+          {warnings.map((text) => (
+            <p>
+              <Badge tone="warn">Warning</Badge> {printable(text)}
+            </p>
+          ))}
+          {notes.map((text) => (
+            <p>
+              <Badge tone="none">Note</Badge> {printable(text)}
+            </p>
+          ))}
+        </section>
+      )}
+    </>
+  );
+}
 
 export function Nodes() {
   return (

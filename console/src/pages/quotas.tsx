@@ -2,10 +2,10 @@
 import { useState } from "preact/hooks";
 import { call, mistake } from "../api/call";
 import type { Quota } from "../api/types";
-import { Action, Choice, Field, type Values } from "../ui/action";
+import { Action, Choice, Field, type Submission, type Values } from "../ui/action";
 import { printable, UNKNOWN } from "../ui/format";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
-import { exactly, parsed, SIZE } from "../ui/units";
+import { amountOf, exactly, SIZE } from "../ui/units";
 
 const BYTES = { ...SIZE, example: "500 kB or 10 MiB" };
 const NAMES: Record<string, string> = { user: "User", "client-id": "Client id", ip: "Address" };
@@ -64,16 +64,19 @@ const RateFields = ({ isAddress, quota }: { isAddress: boolean; quota?: Quota })
   </>
 );
 
-/** A rate that the quota had and that is not typed goes. */
-async function save(quota: Quota, values: Values) {
-  const typed = RATES.map(({ key }) => [key, values[key]?.trim() ?? ""] as const);
+/** A rate whose field was emptied goes. With `typedEntity`, the broker interprets the names. */
+async function save(entity: Quota["entity"], changed: Values, typedEntity = false) {
+  const typed = RATES.filter(({ key }) => key in changed).map(
+    ({ key }) => [key, changed[key]?.trim() ?? ""] as const,
+  );
+  if (!typed.length) throw mistake("Give or change at least one rate.");
   const set = typed
     .filter(([, text]) => text)
-    .map(([key, text]) => [key, isBytes(key) ? parsed(text, BYTES) : text]);
-  const unset = typed.filter(([key, text]) => !text && key in quota.rates).map(([key]) => key);
-  if (!set.length && !unset.length) throw mistake("Give at least one rate.");
-  await call("SetQuota", { entity: quota.entity, set: Object.fromEntries(set), unset });
-  return `${set.length ? "Saved" : "Deleted"} the quota of ${whose(quota)}.`;
+    .map(([key, text]) => [key, isBytes(key) ? amountOf(text, BYTES) : text]);
+  const unset = typed.filter(([, text]) => !text).map(([key]) => key);
+  const rates = { set: Object.fromEntries(set), unset, typedRates: true };
+  await call("SetQuota", { entity, typedEntity, ...rates });
+  return "Saved the quota.";
 }
 
 function NewFields() {
@@ -91,7 +94,7 @@ function NewFields() {
           key={type}
           label={NAMES[type] ?? ""}
           name={type}
-          placeholder="all without their own quota"
+          placeholder="* or empty: each without its own quota"
         />
       ))}
       <RateFields isAddress={kind === "ip"} />
@@ -100,10 +103,10 @@ function NewFields() {
 }
 
 function AddQuota() {
-  const add = (values: Values) => {
+  const add = (values: Values, { changed }: Submission) => {
     const types = values.kind?.split(",") ?? [];
     const entity = types.map((type) => ({ type, name: values[type] || undefined }));
-    return save({ entity, rates: {} }, values);
+    return save(entity, changed, true);
   };
   return (
     <Action label="Add quota" needs="cluster:alter-configs" submit="Add" primary run={add}>
@@ -118,7 +121,7 @@ const ChangeQuota = ({ quota }: { quota: Quota }) => (
     needs="cluster:alter-configs"
     text="Change"
     submit="Save"
-    run={(values) => save(quota, values)}
+    run={(_, { changed }) => save(quota.entity, changed)}
   >
     <RateFields isAddress={quota.entity[0]?.type === "ip"} quota={quota} />
     <p>To delete the quota, empty all fields.</p>

@@ -50,6 +50,8 @@ export function ResetOffsets({ detail: { group, members } }: { detail: GroupDeta
       needs="group:read"
       submit={preview ? "Reset" : "Preview"}
       run={run}
+      live
+      onOpen={() => setPreview(undefined)}
       onEdit={() => setPreview(undefined)}
     >
       {members.length > 0 && <p>The group has members. Stop them before you reset it.</p>}

@@ -1,10 +1,10 @@
 // What a topic keeps: as fields of a form, and in words.
 import { useAccess } from "../api/access";
-import { call, mistake } from "../api/call";
+import { call } from "../api/call";
 import type { Setting, Topic, TopicDetail } from "../api/types";
-import { Action, Choice, Field, type Values } from "../ui/action";
+import { Action, Choice, Field, someChange, type Submission, type Values } from "../ui/action";
 import { duration, size, UNKNOWN } from "../ui/format";
-import { exactly, parsed, type Scale, SIZE, TIME } from "../ui/units";
+import { amountOf, exactly, type Scale, SIZE, TIME } from "../ui/units";
 
 const CLEANUPS = {
   delete: "delete old records",
@@ -67,24 +67,20 @@ export const RetentionFields = ({ settings = [] }: { settings?: Setting[] }) => 
   </>
 );
 
-/** Only the fields that were changed. */
-export function retentionOf(values: Values, settings: Setting[] = []) {
-  const typed = ({ name }: Key) => (values[name] ?? "").trim();
-  const changed = [...KEYS, ...TIERING_KEYS].filter(
-    (key) => key.name in values && typed(key) !== ownOf(key, settings),
-  );
-  const valueOf = (key: Key) => (key.scale ? parsed(typed(key), key.scale) : typed(key));
+/** An emptied field goes back to its default. */
+export function retentionOf(changed: Values) {
+  const typed = ({ name }: Key) => (changed[name] ?? "").trim();
+  const keys = [...KEYS, ...TIERING_KEYS].filter(({ name }) => name in changed);
+  const valueOf = (key: Key) => (key.scale ? amountOf(typed(key), key.scale) : typed(key));
   return {
-    set: Object.fromEntries(changed.filter(typed).map((key) => [key.name, valueOf(key)])),
-    unset: changed.filter((key) => !typed(key)).map(({ name }) => name),
+    set: Object.fromEntries(keys.filter(typed).map((key) => [key.name, valueOf(key)])),
+    unset: keys.filter((key) => !typed(key)).map(({ name }) => name),
   };
 }
 
 export function ChangeRetention({ detail: { topic, settings } }: { detail: TopicDetail }) {
-  const save = async (values: Values) => {
-    const { set, unset } = retentionOf(values, settings);
-    if (!unset.length && !Object.keys(set).length) throw mistake("Nothing was changed.");
-    await call("AlterTopic", { topic: topic.name, set, unset });
+  const save = async (_: Values, dialog: Submission) => {
+    await call("AlterTopic", { topic: topic.name, ...retentionOf(someChange(dialog)) });
     return `Changed the retention of ${topic.name}.`;
   };
   return (

@@ -99,27 +99,21 @@ const sentenceOf = (acl: Acl) =>
   `${acl.deny ? "deny" : "allow"} ${acl.principal} ${acl.operation} on ${resourceOf(acl)}`;
 
 function CreateAcl() {
-  const create = async ({ permission, match, ...rest }: Values) => {
-    const acl = { ...rest, deny: permission === "Deny", prefix: match === "prefix" } as Acl;
-    await call("CreateAcl", { acl });
+  const create = async ({ permission, ...rest }: Values) => {
+    const typed = { ...rest, deny: permission === "Deny" };
+    const { acl } = await call("CreateAcl", { acl: typed, typed: true });
     return `Added: ${sentenceOf(acl)}.`;
   };
   return (
     <Action label="Add ACL" needs="cluster:alter" submit="Add" primary run={create}>
-      <Field label="Principal" name="principal" placeholder="User:alice or Group:devs" required />
+      <Field label="Principal" name="principal" placeholder="alice, * or Group:devs" required />
       <Choice label="Permission" name="permission" options={["Allow", "Deny"]} />
       <Choice label="Operation" name="operation" options={OPERATIONS} />
       <Choice label="Resource type" name="resourceType" options={RESOURCE_TYPES} />
       <Field
         label="Resource name"
         name="resource"
-        placeholder="orders, * or kafka-cluster"
-        required
-      />
-      <Choice
-        label="Match"
-        name="match"
-        options={{ name: "this name", prefix: "names with this prefix" }}
+        placeholder="orders, shop.* for a prefix, or * for all; none for the cluster"
       />
       <Field label="From host" name="host" defaultValue="*" required />
     </Action>
@@ -156,7 +150,16 @@ const ACL_COLUMNS: Column<Acl>[] = [
       </Badge>
     ),
   },
-  { name: "Resource", key: resourceOf, cell: (acl) => printable(resourceOf(acl)) },
+  {
+    name: "Resource",
+    key: resourceOf,
+    cell: (acl) => (
+      <>
+        {printable(resourceOf(acl))}{" "}
+        {acl.warning && <span class="refused">May not work as intended: {acl.warning}</span>}
+      </>
+    ),
+  },
   { name: "Host", class: "wide", width: 140, cell: ({ host }) => printable(host) },
   { name: "Actions", class: "actions", width: 90, cell: (acl) => <DeleteAcl acl={acl} /> },
 ];

@@ -1,7 +1,7 @@
 // The settings of a topic, group or node, each with where its value comes from.
 import { useMemo } from "preact/hooks";
 import type { Setting } from "../api/types";
-import { Action, Choice, Field, type Values } from "../ui/action";
+import { Action, Choice, Field, someChange, type Submission, type Values } from "../ui/action";
 import { duration, printable, size, UNKNOWN } from "../ui/format";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
 
@@ -32,7 +32,8 @@ function inWords({ name, value }: Setting) {
 
 function Edit({ setting, change }: { setting: Setting; change: Change }) {
   const { name } = setting;
-  const save = async ({ value, use }: Values) => {
+  const save = async ({ value, use }: Values, dialog: Submission) => {
+    if (isOwn(setting)) someChange(dialog); // an inherited value may be set as it is
     await change(name, use === "default" ? undefined : value);
     return `Changed ${name}.`;
   };

@@ -177,7 +177,7 @@ function Section({ tab, detail }: { tab?: string; detail: TopicDetail }) {
   if (tab === "settings") return <Settings settings={detail.settings} change={change} />;
   if (tab === "traffic") return <TopicTraffic topic={topic} />;
   if (tab === "partitions") return <Partitions detail={detail} />;
-  return <Records topic={topic} partitions={detail.partitions} internal={detail.topic.internal} />;
+  return <Records detail={detail} />;
 }
 
 export function TopicPage({ topic, tab: wanted = "" }: { topic: string; tab?: string }) {

@@ -1,11 +1,12 @@
 // The list of topics.
 import { useMemo } from "preact/hooks";
 import { amend, useAddress, visit } from "../address";
+import { useIfVisible } from "../api/access";
 import { call, mistake } from "../api/call";
 import { ratesOf, timesOf, useTopicHistory } from "../api/history";
 import { type Sample, usePoll, useSamples } from "../api/poll";
 import { numberOf, type Topic } from "../api/types";
-import { Action, Field, Lines, pairsOf, type Values } from "../ui/action";
+import { Action, Field, Lines, pairsOf, type Submission, type Values } from "../ui/action";
 import { count, counted, short, size } from "../ui/format";
 import { Badge, Loaded, Spark, Title, TopicLink } from "../ui/page";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
@@ -94,9 +95,9 @@ export const TOPIC_COLUMNS: Column<RatedTopic>[] = [
 ];
 
 function CreateTopic() {
-  const create = async (values: Values) => {
+  const create = async (values: Values, { changed }: Submission) => {
     const { topic, partitions, replicas, settings } = values;
-    const { set } = retentionOf(values);
+    const { set } = retentionOf(changed);
     const others = pairsOf(settings);
     const [twice] = others.find(([name]) => name in set) ?? [];
     if (twice) throw mistake(`${twice} is set both in a field and under other settings.`);
@@ -136,6 +137,7 @@ function List({ topics }: { topics: Topic[] }) {
   const rated = useRates(topics);
   const wanted = useMemo(() => rated.filter((t) => internal || !t.internal), [rated, internal]);
   const shown = useFiltered(wanted, ({ name }) => name);
+  const visible = useIfVisible();
   const hidden = rated.length - wanted.length;
   return (
     <>
@@ -154,7 +156,9 @@ function List({ topics }: { topics: Topic[] }) {
         columns={[...TOPIC_COLUMNS, ...coldColumns(wanted).slice(0, 1)]}
         rows={shown}
         idOf={({ name }) => name}
-        empty={wanted.length ? "No topic has such a name." : "There are no topics yet."}
+        empty={
+          wanted.length ? "No topic has such a name." : `There are no topics${visible || " yet"}.`
+        }
       />
       <p class="dim">
         Sizes are those of one replica on its disk, and a retention size is that of each partition.

@@ -3,14 +3,14 @@ import type { JSX } from "preact";
 import { useCallback, useEffect, useMemo, useRef } from "preact/hooks";
 import { amend, Link, useAddress } from "../address";
 import { usePoll } from "../api/poll";
-import type { StoredRecord } from "../api/types";
+import type { StoredRecord, TopicDetail } from "../api/types";
 import { CopyButton, download } from "../ui/copy";
 import { beginningOf, formatTime, indented, printable, size } from "../ui/format";
 import { LongText } from "../ui/long";
 import { Loaded } from "../ui/page";
 import { bytesOf } from "./bytes";
 import { copyOf, type Format, FORMATS, formatFor, remarkOn, shownAs } from "./decode";
-import { Replay } from "./letters";
+import { ReplayOne } from "./letters";
 import { WriteRecord } from "./write";
 
 const HOUR_MS = 3600000; // a record does not change
@@ -132,14 +132,13 @@ function HeaderPart({ name, value }: StoredRecord["headers"][number]) {
 }
 
 interface Props {
-  topic: string;
-  /** Only brokers write to it. */
-  internal: boolean;
+  detail: TopicDetail;
   /** What the list has guessed from many keys. */
   keyFormat?: Format;
 }
 
-function Body({ topic, internal, keyFormat, record }: Props & { record: StoredRecord }) {
+function Body({ detail, keyFormat, record }: Props & { record: StoredRecord }) {
+  const { name: topic, internal, deadLetters } = detail.topic;
   const time = Number(record.timeMs);
   const file = `${topic}-${record.partition}-${record.offset}`;
   return (
@@ -153,7 +152,7 @@ function Body({ topic, internal, keyFormat, record }: Props & { record: StoredRe
         >
           Download record
         </button>
-        <Replay topic={topic} records={[record]} />
+        {(deadLetters || record.deadLetter) && <ReplayOne topic={detail.topic} record={record} />}
       </div>
       {record.decodeError && <p role="note">Not decoded. {printable(record.decodeError)}</p>}
       <dl>
@@ -190,12 +189,14 @@ function Body({ topic, internal, keyFormat, record }: Props & { record: StoredRe
   );
 }
 
-export function RecordDetail({ topic, internal, keyFormat, id }: Props & { id: string }) {
+/** An offset may be trimmed, or a transaction's marker. The next record then takes its place. */
+export function RecordDetail({ detail, keyFormat, id }: Props & { id: string }) {
   const [partition = "", offset] = id.split("/");
+  const start = detail.partitions[Number(partition)]?.start;
   const request = {
-    topic,
+    topic: detail.topic.name,
     partitions: [Number(partition)],
-    offsets: { [partition]: offset },
+    offsets: { [partition]: Number(offset) < Number(start) ? start : offset },
     limit: 1,
     decode: true,
   };
@@ -215,17 +216,22 @@ export function RecordDetail({ topic, internal, keyFormat, id }: Props & { id: s
   return (
     <section ref={box} class="record card" aria-label="Record" tabIndex={0} onKeyDown={onKeyDown}>
       <h2>
-        Partition {partition}, offset {offset}
+        Partition {partition}, offset {polled.answer?.records[0]?.offset ?? offset}
         <button class="icon" aria-label="Close" onClick={close}>
           ×
         </button>
       </h2>
       <Loaded from={polled}>
         {({ records: [record] }) =>
-          record && record.offset === offset ? (
-            <Body topic={topic} internal={internal} keyFormat={keyFormat} record={record} />
+          record ? (
+            <>
+              {record.offset !== offset && (
+                <p role="note">Offset {offset} has no readable record. This is the next one.</p>
+              )}
+              <Body key={record.offset} detail={detail} keyFormat={keyFormat} record={record} />
+            </>
           ) : (
-            <p class="empty">No committed record has this offset.</p>
+            <p class="empty">No committed record has this offset or a later one.</p>
           )
         }
       </Loaded>

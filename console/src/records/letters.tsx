@@ -1,75 +1,101 @@
-// Dead letters: records with the headers that docs/use/queues.md lists.
-import { useRef } from "preact/hooks";
+// The buttons that replay one dead letter, or all of a topic.
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { Scope } from "../api/access";
-import { call, Failure, failureOf } from "../api/call";
-import type { StoredRecord } from "../api/types";
-import { Action } from "../ui/action";
-import { counted, printable } from "../ui/format";
-import { base64Of } from "./bytes";
-import { frameworkField, headerText, withoutFrameworkHeaders } from "./frameworks";
+import { Failure, failureOf } from "../api/call";
+import type { StoredRecord, Topic } from "../api/types";
+import { Action, type Submission, type Values } from "../ui/action";
+import { count, counted } from "../ui/format";
+import {
+  noProgress,
+  noTally,
+  progressOf,
+  replayAll,
+  replayOne,
+  saveProgress,
+  type Tally,
+  wasReplayed,
+} from "./replay";
 
-const PREFIX = "rollway.dlq.";
+const IMPOSSIBLE = "it names no source topic, or has no copy of its record";
 
-export function letterHeader({ headers }: StoredRecord, name: string) {
-  return headerText(headers, PREFIX + name) ?? frameworkField(headers, name);
+function sentenceOf({ sent, impossible, targets }: Tally): string {
+  const to = sent
+    ? ` to ${[...targets].slice(0, 5).join(", ")}${targets.size > 5 ? " …" : ""}`
+    : "";
+  const skipped = impossible ? ` Skipped ${count(impossible)}, each because ${IMPOSSIBLE}.` : "";
+  return `Replayed ${counted(sent, "dead letter")}${to}.${skipped}`;
 }
 
-/** It gets the present time, so that retention does not delete it unread, and keeps its own. */
-function requestOf(letter: StoredRecord) {
-  const own = {
-    replayed: `${(Number(letterHeader(letter, "replayed")) || 0) + 1}`,
-    timestamp: letterHeader(letter, "timestamp") ?? letter.timeMs,
+export function ReplayOne({ topic, record }: { topic: Topic; record: StoredRecord }): JSX.Element {
+  const run = async () => {
+    const tally = await replayOne(topic, record.partition, record.offset);
+    if (!tally.sent) throw new Failure("failed_precondition", `Not replayed: ${IMPOSSIBLE}.`);
+    return sentenceOf(tally);
   };
-  const headers = [
-    ...withoutFrameworkHeaders(letter.headers).filter(({ name }) => !name.startsWith(PREFIX)),
-    ...Object.entries(own).map(([name, text]) => ({ name: PREFIX + name, value: base64Of(text) })),
-  ];
-  const partition = Number(letterHeader(letter, "partition") || NaN);
-  return {
-    topic: letterHeader(letter, "topic"),
-    partition: partition >= 0 ? partition : undefined,
-    records: [{ key: letter.key, value: letter.value, headers }],
-  };
+  const Earlier = () =>
+    wasReplayed(topic, record.partition, record.offset) ? <p>It was replayed before.</p> : null;
+  return (
+    <Scope>
+      <Action
+        label="Replay this record"
+        needs="topic:write"
+        text="Replay"
+        submit="Replay"
+        run={run}
+      >
+        <p>This writes the record to its source topic again, for every consumer of that topic.</p>
+        <Earlier />
+      </Action>
+    </Scope>
+  );
 }
 
-/** Offers to send those of the records back that are dead letters with their contents. */
-export function Replay({ topic, records }: { topic: string; records: StoredRecord[] }) {
-  const sent = useRef(new Set<StoredRecord>());
-  const letters = records.filter((r) => letterHeader(r, "topic") && !letterHeader(r, "omitted"));
-  if (!letters.length) return null;
-  const targets = [...new Set(letters.map((letter) => letterHeader(letter, "topic")))];
-  const names = targets.join(", ");
-  const all = counted(letters.length, "dead letter");
-  const replay = async () => {
-    for (const letter of letters.sort((a, b) => Number(a.offset) - Number(b.offset))) {
-      if (sent.current.has(letter)) continue;
-      await call("Produce", requestOf(letter)).catch((error) => {
-        const { code, message } = failureOf(error);
-        throw new Failure(
-          code,
-          `${message} ${sent.current.size} were sent; Replay resumes from there.`,
-        );
-      });
-      sent.current.add(letter);
-    }
-    sent.current.clear();
-    return `Replayed ${all} to ${names}.`;
+/** Only in a browser that has replayed some. */
+function Again({ topic }: { topic: Topic }) {
+  const [{ next, singles }] = useState(() => progressOf(topic));
+  return Object.keys(next).length + singles.length > 0 ? (
+    <label class="tick">
+      <input type="checkbox" name="again" /> Also those that this browser has replayed
+    </label>
+  ) : null;
+}
+
+export function ReplayAll({ topic }: { topic: Topic }): JSX.Element {
+  const [state, setState] = useState<{ share: number; sent: number }>();
+  const run = async ({ again }: Values, { signal }: Submission) => {
+    const tally = noTally();
+    // After a failure, the same dialog resumes.
+    if (again && !state) saveProgress(topic, noProgress());
+    const tell = (share: number) => setState({ share, sent: tally.sent });
+    tell(0);
+    await replayAll(topic, tally, tell, signal).catch((error) => {
+      const { code, message } = failureOf(error);
+      throw new Failure(code, `${sentenceOf(tally)} Replay resumes after this error: ${message}`);
+    });
+    return (signal.aborted ? "Stopped. " : "") + sentenceOf(tally);
   };
   return (
-    <Scope topic={targets.length > 1 ? undefined : targets[0]}>
+    <Scope>
       <Action
-        label={records.length > 1 ? `Replay ${all}` : "Replay"}
+        label="Replay all"
         needs="topic:write"
         submit="Replay"
-        run={replay}
+        run={run}
+        onOpen={() => setState(undefined)}
+        live
       >
         <p>
-          This writes {all} to {printable(names)} again. Every consumer of that topic gets them.
+          This writes the dead letters of {topic.name} to their source topics again, the oldest of
+          each partition first. They also stay in {topic.name}.
         </p>
-        <p>
-          They also stay in {topic}, so a second replay sends them twice. Trim it when they are
-          done.
-        </p>
+        <p>Cancel stops it. A later replay in this browser resumes from there.</p>
+        <Again topic={topic} />
+        {state && (
+          <p role="status">
+            <progress aria-label="Progress" value={state.share} /> {count(state.sent)} replayed
+          </p>
+        )}
       </Action>
     </Scope>
   );

@@ -123,6 +123,7 @@ async function partOf(
     [`${part}Json`]: typed.trim(),
     [`${part}SchemaId`]: decoded?.[`${part}SchemaId`],
     [`${part}Message`]: decoded?.[`${part}Message`],
+    [`${part}Original`]: decoded?.[part],
   };
 }
 
@@ -160,6 +161,7 @@ export function WriteRecord({ topic, record }: { topic: string; record?: StoredR
       topic,
       records: [{ ...key, ...value, headers }],
       partition: values.partition ? Number(values.partition) : same,
+      mustExist: true,
     });
     written.dispatchEvent(new Event("record"));
     return `Written to partition ${partitions[0]} at offset ${offsets[0]}.`;

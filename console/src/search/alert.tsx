@@ -4,7 +4,7 @@ import { Scope, useAccess } from "../api/access";
 import { mistake } from "../api/call";
 import { createRule, RULES_TOPIC } from "../api/rules";
 import { Action, Field, Lines, type Values } from "../ui/action";
-import { ruleQuery } from "./query";
+import { ruleName, ruleQuery } from "./query";
 
 async function run({ name = "", expr = "" }: Values) {
   const rule = name.trim();
@@ -18,7 +18,7 @@ export const CreateAlert = ({ query }: { query: string }) =>
   useAccess() ? (
     <Scope topic={RULES_TOPIC}>
       <Action label="Create alert" needs="topic:write" run={run}>
-        <Field label="Name" name="name" defaultValue={query.trim().slice(0, 60) || "Any line"} />
+        <Field label="Name" name="name" defaultValue={ruleName(query)} />
         <Lines label="Fires when this finds lines" name="expr" defaultValue={ruleQuery(query)} />
         <p class="dim">
           It runs every minute with your permissions. To wait for more than ten lines,

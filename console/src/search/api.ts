@@ -34,6 +34,7 @@ export interface Cost {
   bytes_scanned: number;
   bytes_skipped: number;
   elapsed_us: number;
+  step_ms?: number;
   explain?: string;
   advice?: string;
   warning?: string;

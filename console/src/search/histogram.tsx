@@ -79,6 +79,13 @@ export function Histogram(props: Props) {
   const [hover, setHover] = useState("");
   const time = (ms: number) => formatTime(ms, view.utc).slice(0, step < 1000 ? 23 : 19);
   const total = groups.reduce((sum, group) => sum + group.count, 0);
+  const matches = `${total.toLocaleString()} ${total === 1 ? "match" : "matches"}`;
+  // While it follows, the same query is counted again every few seconds.
+  const counted = useRef("");
+  const subject = `${view.q} ${view.range} ${view.live}`;
+  useEffect(() => void (state === "done" && (counted.current = subject)), [state]);
+  const isRenewed = state === "running" && !!view.live && counted.current === subject;
+  const isBusy = state === "running" && !isRenewed;
 
   useEffect(() => {
     const element = box.current;
@@ -109,14 +116,17 @@ export function Histogram(props: Props) {
   return (
     <figure>
       <figcaption>
-        <b>
-          {total || state === "done"
-            ? `${total.toLocaleString()} ${total === 1 ? "match" : "matches"}`
-            : "…"}
+        <b aria-busy={isBusy}>
+          {isBusy ? "Counting…" : state === "done" || isRenewed ? matches : "Not counted"}
         </b>
         <span class="dim wide">{hover || `${time(period.from)} to ${time(period.to)}`}</span>
       </figcaption>
-      <div ref={box} class="chart" role="img" aria-label="Matches over time, by level" />
+      <div
+        ref={box}
+        class={`chart ${isBusy ? "outdated" : ""}`}
+        role="img"
+        aria-label="Matches over time, by level"
+      />
     </figure>
   );
 }

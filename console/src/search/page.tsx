@@ -1,12 +1,13 @@
 // The Search page: layout and shortcuts.
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useHeld } from "../ui/hold";
 import { Detail } from "./detail";
 import { Facets, useFields } from "./facets";
 import { Groups } from "./groups";
 import { Help, NoRecords, showHelp } from "./help";
 import { Histogram } from "./histogram";
-import { type AddFilter, split, withFilter } from "./query";
-import { stopSearches, useResults } from "./results";
+import { type AddFilter, isGroupedByTime, selectionOf, split, withFilter } from "./query";
+import { ROWS_MAX, stopSearches, useResults } from "./results";
 import { Rows } from "./rows";
 import { SearchBar, toggledLive } from "./search-bar";
 import { Failure, Status } from "./status";
@@ -73,23 +74,35 @@ function useNow(started: number, live: string) {
   return Math.max(now, started);
 }
 
+/** A chart needs all groups, however few the table shows. */
 const extrasOf = (view: View) => ({
-  limit: view.limit,
+  limit: isGroupedByTime(view.q) ? `${ROWS_MAX}` : view.limit,
   progress: "1",
   [view.live ? "follow" : "explain"]: "1",
   ...(view.columns && { fields: "1" }),
 });
 
-export function SearchPage() {
-  const [view, go] = useView();
-  const [submits, setSubmits] = useState(0);
-  const started = useMemo(Date.now, [view.q, view.range, view.live, submits]);
-  const now = useNow(started, view.live);
+/** `scope` is for the counts beside the results. */
+function useSearch(view: View, submits: number) {
+  const ran = useMemo(Date.now, [view.q, view.range, view.live, view.now, submits]);
+  const moving = useNow(ran, view.live);
+  const [started, now] = [Number(view.now) || ran, Number(view.now) || moving];
   const period = periodOf(view, now);
   const [filters, pipes] = split(view.q);
   const params = { query: `${filters} ${pipes}`, ...boundsOf(view, periodOf(view, started)) };
-  const scope = { query: filters, ...boundsOf(view, period) };
+  const scope = { query: selectionOf(view.q), ...boundsOf(view, period) };
   const results = useResults({ ...params, ...extrasOf(view) }, started);
+  return { started, now, period, params, scope, results };
+}
+
+export function SearchPage() {
+  const [view, go] = useView();
+  const [submits, setSubmits] = useState(0);
+  const [showsFields, setShowsFields] = useState(false);
+  const { started, now, period, params, scope, results } = useSearch(view, submits);
+  const isLive = results.state === "live" || results.state === "reconnecting";
+  const { held, control } = useHeld(results, isLive, "#rows");
+  const listed = { ...results, groups: results.groups.slice(0, Number(view.limit)) };
   const fields = useFields(scope, now);
   const isEmpty = results.state === "done" && !results.rows.length && !results.groups.length;
   const isRefused = results.state === "failed" && !results.rows.length;
@@ -99,17 +112,26 @@ export function SearchPage() {
     [view.q],
   );
 
-  const filter: AddFilter = (...term) => go({ q: withFilter(view.q, ...term) });
-  const showRecords: AddFilter = (...term) => go({ q: withFilter(filters, ...term) });
+  const filter: AddFilter = (...term) => {
+    go({ q: withFilter(view.q, ...term) });
+    setShowsFields(false);
+  };
   const search: Navigate = (change) => {
-    go(change);
+    go({ ...change, now: "" });
     setSubmits(submits + 1);
   };
   return (
-    <main class="search">
+    <main class={`search ${showsFields ? "with-fields" : ""}`}>
       <div class="top">
         <h1 class="unseen">Search</h1>
         <SearchBar view={view} period={period} fields={fields} search={search} />
+        <button
+          class="narrow"
+          aria-pressed={showsFields}
+          onClick={() => setShowsFields(!showsFields)}
+        >
+          Fields
+        </button>
         <button class="wide" aria-label="Help" onClick={showHelp}>
           ?
         </button>
@@ -118,11 +140,13 @@ export function SearchPage() {
         {results.state === "failed" && <Failure error={results.error} query={params.query} />}
         {!isRefused && <Histogram scope={scope} period={period} view={view} go={go} />}
         {!isRefused && (
-          <Status results={results} params={params} period={period} view={view} go={go} />
+          <Status results={listed} params={params} period={period} now={now} view={view} go={go}>
+            {control}
+          </Status>
         )}
-        {results.rows.length > 0 && <Rows key={started} results={results} view={view} go={go} />}
+        {held.rows.length > 0 && <Rows key={started} results={held} view={view} go={go} />}
         {results.groups.length > 0 && (
-          <Groups groups={results.groups} utc={view.utc} show={showRecords} />
+          <Groups results={results} period={period} view={view} go={go} />
         )}
         {isEmpty && (
           <NoRecords

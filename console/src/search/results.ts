@@ -5,6 +5,9 @@ import { type Cost, type Group, type Message, type Params, Refusal, type Row, st
 export const ROWS_MAX = 100000;
 const PAINT_MS = 60;
 const RECONNECT_MS = 1000;
+const TURN_MS = 300;
+/** With more in a turn, a pause might let the search fall behind. */
+const BUSY_ROWS = 500;
 
 export interface Results {
   state: "running" | "done" | "stopped" | "failed" | "live" | "reconnecting";
@@ -38,15 +41,40 @@ class Search {
   async run() {
     const { signal } = this.controller;
     do {
-      const params = this.position ? { ...this.params, position: this.position } : this.params;
-      this.unconfirmed = [];
+      let pauseMs = RECONNECT_MS;
       try {
-        await stream(params, signal, (message) => this.take(message));
+        pauseMs = await this.takeTurn();
       } catch (error) {
         if (!signal.aborted) this.fail(error as Error);
       }
-      await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
-    } while (this.results.state === "reconnecting" && !signal.aborted);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    } while (["live", "reconnecting"].includes(this.results.state) && !signal.aborted);
+  }
+
+  /**
+   * A browser has six connections for all of its tabs, so a live search gives its own up soon, and
+   * resumes from its position. Returns how long to wait before that.
+   */
+  private async takeTurn(): Promise<number> {
+    const params = this.position ? { ...this.params, position: this.position } : this.params;
+    const turn = new AbortController();
+    const end = () => turn.abort();
+    let [timer, rows] = [0, 0];
+    this.unconfirmed = [];
+    this.controller.signal.addEventListener("abort", end);
+    try {
+      await stream(params, turn.signal, (message) => {
+        this.take(message);
+        rows += +(message.type === "record");
+        if (message.type === "position") timer ||= window.setTimeout(end, TURN_MS);
+      });
+    } catch (error) {
+      if (!turn.signal.aborted) throw error;
+    } finally {
+      clearTimeout(timer);
+      this.controller.signal.removeEventListener("abort", end);
+    }
+    return rows > BUSY_ROWS ? 0 : RECONNECT_MS;
   }
 
   stop() {

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { formatTime } from "../ui/format";
+import { formatTime, TIME_FIELD } from "../ui/format";
 import { completions, remember } from "./completions";
 import type { Fields } from "./facets";
 import { hasOwnTime, type Navigate, type Period, rangeOf, RANGES, type View } from "./view";
@@ -17,30 +17,25 @@ export const toggledLive = (view: View) => ({
   range: RANGES.has(view.range) ? view.range : "15m",
 });
 
-function TimeInput({
-  label,
-  ms,
-  utc,
-  set,
-}: {
-  label: string;
-  ms: number;
-  utc: string;
-  set: (ms: number) => void;
-}) {
-  const change = (text: string) => {
-    const parsed = Date.parse(text + (utc ? "Z" : ""));
-    if (parsed >= 0) set(parsed);
-  };
-  return (
-    <input
-      type="datetime-local"
-      step={1}
-      aria-label={label}
-      value={formatTime(ms, utc).slice(0, 19)}
-      onChange={(event) => change(event.currentTarget.value)}
-    />
+/** The browser reports a change at every key, so the field is read only when the form is sent. */
+const TimeInput = ({ name, ms, utc }: { name: string; ms: number; utc: string }) => (
+  <input
+    key={`${ms} ${utc}`}
+    {...TIME_FIELD}
+    name={name}
+    aria-label={name}
+    required
+    defaultValue={formatTime(ms, utc).slice(0, 19)}
+  />
+);
+
+/** A field that was not changed keeps the milliseconds that it does not show. */
+function typedTime(form: FormData, name: string, old: number, utc: string): number {
+  const ms = Date.parse(`${form.get(name)}${utc ? "Z" : ""}`);
+  const shown = Date.parse(
+    `${formatTime(old, utc).slice(0, 19).replace(" ", "T")}${utc ? "Z" : ""}`,
   );
+  return ms === shown ? old : ms;
 }
 
 export function SearchBar({ view, period: { from, to }, fields, search }: Props) {
@@ -54,7 +49,13 @@ export function SearchBar({ view, period: { from, to }, fields, search }: Props)
     event.preventDefault();
     remember(q);
     setText(q);
-    search({ q, at: "" });
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const typed = (name: string, old: number) => typedTime(form, name, old, view.utc);
+    search({
+      q,
+      at: "",
+      range: isCustom ? rangeOf(typed("From", from), typed("To", to)) : view.range,
+    });
   };
   return (
     <form role="search" onSubmit={submit}>
@@ -88,12 +89,8 @@ export function SearchBar({ view, period: { from, to }, fields, search }: Props)
         ))}
         <option value="">Custom</option>
       </select>
-      {isCustom && (
-        <TimeInput label="From" ms={from} utc={view.utc} set={(ms) => setPeriod(ms, to)} />
-      )}
-      {isCustom && (
-        <TimeInput label="To" ms={to} utc={view.utc} set={(ms) => setPeriod(from, ms)} />
-      )}
+      {isCustom && <TimeInput name="From" ms={from} utc={view.utc} />}
+      {isCustom && <TimeInput name="To" ms={to} utc={view.utc} />}
       <button class="primary">Search</button>
       <button
         type="button"

@@ -1,10 +1,12 @@
 // The line above the results: how the search goes, and what can be done with it.
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { CopyButton } from "../ui/copy";
 import { size } from "../ui/format";
 import { Caveat } from "../ui/page";
 import { CreateAlert } from "./alert";
 import { type Params, SEARCH_URL } from "./api";
+import { timeTermsOf } from "./query";
 import { type Results, ROWS_MAX, stopSearches } from "./results";
 import { hasOwnTime, type Navigate, type Period, rangeOf, urlOf, type View } from "./view";
 
@@ -45,17 +47,22 @@ interface Props {
   results: Results;
   params: Params;
   period: Period;
+  /** When the search ran. */
+  now: number;
+  /** The button that pauses a live search. */
+  children: ComponentChildren;
   view: View;
   go: Navigate;
 }
 
-export function Status({ results, params, period, view, go }: Props) {
+export function Status({ results, params, period, view, go, ...props }: Props) {
   const { state, cost, rows, groups } = results;
   const [explain, setExplain] = useState(false);
   const limit = Number(view.limit);
   const hasMore = state === "done" && rows.length + groups.length >= limit && limit < ROWS_MAX;
   const range = hasOwnTime(view) ? view.range : rangeOf(period.from, period.to);
-  const permalink = () => urlOf({ ...view, live: "", range });
+  const now = timeTermsOf(view.q).length ? `${props.now}` : "";
+  const permalink = () => urlOf({ ...view, live: "", range, now });
   return (
     <>
       <div class="bar">
@@ -66,6 +73,7 @@ export function Status({ results, params, period, view, go }: Props) {
           <progress aria-label="Progress" value={cost?.records_done} max={cost?.records_total} />
         )}
         {state === "running" && <button onClick={stopSearches}>Stop</button>}
+        {props.children}
         {hasMore && (
           <button onClick={() => go({ limit: `${Math.min(limit * 10, ROWS_MAX)}` })}>
             Show more

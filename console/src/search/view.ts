@@ -1,10 +1,12 @@
 // Everything that the page shows follows from a View, and the View is the URL.
 import { type Address, hrefOf, readAddress, replace, useAddress, visit } from "../address";
+import { timeTermsOf } from "./query";
 
 const DEFAULTS = {
   q: "",
   range: "1h", // a key of RANGES, or two Unix times in ms: "from-to"
   live: "",
+  now: "", // of a copied link: the Unix time in ms from which the query's relative times count
   limit: "1000",
   utc: "",
   columns: "",
@@ -36,7 +38,7 @@ export const rangeOf = (from: number, to: number) =>
   `${Math.max(0, Math.floor(from))}-${Math.ceil(to)}`;
 
 /** A _time filter in the query takes the place of a relative range. */
-export const hasOwnTime = (view: View) => RANGES.has(view.range) && /^[^|]*\b_time:/.test(view.q);
+export const hasOwnTime = (view: View) => RANGES.has(view.range) && timeTermsOf(view.q).length > 0;
 
 const MINUTES_OF: Record<string, number> = { m: 1, h: 60, d: 1440 };
 
@@ -59,7 +61,8 @@ export function periodOf(view: View, now: number): Period {
 export function boundsOf(view: View, { from, to }: Period) {
   return {
     start: new Date(hasOwnTime(view) ? 0 : from).toISOString(),
-    end: RANGES.has(view.range) ? "" : new Date(to).toISOString(),
+    end: RANGES.has(view.range) && !view.now ? "" : new Date(to).toISOString(),
+    ...(view.now && { now: new Date(Number(view.now)).toISOString() }),
   };
 }
 
@@ -76,12 +79,17 @@ export const urlOf = (view: View) => hrefOf(addressOf(view));
 function viewOf(address: Address): View {
   const view = { ...DEFAULTS, ...address };
   const valid = RANGES.has(view.range) || /^\d{1,13}-\d{1,13}$/.test(view.range);
-  return valid ? view : { ...view, range: DEFAULTS.range };
+  const now = /^\d{1,13}$/.test(view.now) && !view.live ? view.now : "";
+  return { ...view, now, range: valid ? view.range : DEFAULTS.range };
 }
 
 const navigate: Navigate = (change) => {
   const old = viewOf(readAddress());
   const next = { ...old, ...change };
+  // A _time filter that is new counts before the period that was zoomed into.
+  const isNew = (term: string) => !timeTermsOf(old.q).includes(term);
+  if (timeTermsOf(next.q).some(isNew) && next.range === old.range && !RANGES.has(old.range))
+    next.range = DEFAULTS.range;
   const isNewSearch = next.q !== old.q || next.range !== old.range;
   (isNewSearch ? visit : replace)(addressOf(next));
 };

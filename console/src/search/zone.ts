@@ -1,7 +1,7 @@
 // The broker reads a time without a zone as UTC. While the page shows local times, a typed time
 // gets the local offset, in plain sight: the query then means the same for whoever gets its link.
+import { QUOTED } from "./query";
 
-const QUOTED = /"(?:\\.|[^"\\])*"|`[^`]*`|(?<!\w)'(?:\\.|[^'\\])*'/;
 const DATE = /\d{4}-\d\d(?:-\d\d(?:T\d\d(?!:)|(?:T| +)\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?)?)?/;
 const ZONE = /Z|z| *[+-]\d\d(?::?\d\d)?| +(?!(?:OR|AND|NOT|TO)\b)[A-Z]{1,5}\b/;
 const POINT = new RegExp(`(${DATE.source}|today|yesterday)(${ZONE.source})?`, "g");

@@ -11,6 +11,22 @@ const UNSURE = "There was no response. The change may have been made: check befo
 
 export type Values = Record<string, string | undefined>;
 
+export interface Submission {
+  /** The fields that differ from what they were when the dialog opened. */
+  changed: Values;
+  /** Aborted when the dialog closes. */
+  signal: AbortSignal;
+}
+
+/** For a dialog that changes settings. */
+export function someChange({ changed }: Submission): Values {
+  if (!Object.keys(changed).length) throw mistake("Nothing was changed.");
+  return changed;
+}
+
+const valuesOf = (form?: HTMLFormElement | null) =>
+  Object.fromEntries(new FormData(form ?? undefined)) as Values;
+
 interface Props {
   label: string;
   /** One of them is enough. */
@@ -23,7 +39,13 @@ interface Props {
   /** For what cannot be undone: the name that has to be typed first. */
   confirm?: string;
   /** Gives a sentence that says what was done, or nothing to keep the dialog open. */
-  run: (values: Values) => Promise<string | undefined>;
+  run: (values: Values, dialog: Submission) => Promise<string | undefined>;
+  /**
+   * The dialog follows its props while it is open. Otherwise it keeps those that it was opened
+   * with, so that news from the broker changes neither its fields nor what its button does.
+   */
+  live?: boolean;
+  onOpen?: () => void;
   onEdit?: () => void;
   children?: ComponentChildren;
 }
@@ -39,15 +61,24 @@ function Dialog({ label, title = label, confirm, close, ...props }: Props & { cl
   const [typed, setTyped] = useState("");
   const [busy, setBusy] = useState(false);
   const [problems, setProblems] = useState<string[]>([]);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const first = useRef<Values>({});
+  const [closing] = useState(() => new AbortController());
+  useLayoutEffect(() => {
+    dialog.current?.showModal();
+    first.current = valuesOf(dialog.current?.querySelector("form"));
+    return () => closing.abort();
+  }, []);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     if (busy) return;
     setBusy(true);
     setProblems([]);
     try {
-      const form = new FormData(event.currentTarget as HTMLFormElement);
-      const done = await props.run(Object.fromEntries(form) as Values);
+      const values = valuesOf(event.currentTarget as HTMLFormElement);
+      const changed = Object.fromEntries(
+        Object.entries(values).filter(([key, value]) => value !== (first.current[key] ?? "")),
+      );
+      const done = await props.run(values, { changed, signal: closing.signal });
       if (done) {
         announce(done);
         dialog.current?.close();
@@ -85,7 +116,7 @@ function Dialog({ label, title = label, confirm, close, ...props }: Props & { cl
 }
 
 export function Action(props: Props) {
-  const [open, setOpen] = useState(false);
+  const [opened, setOpened] = useState<Props>();
   const access = useAccess();
   if (access?.whyNoChanges || !allows(access, ...[props.needs].flat())) return null;
   return (
@@ -94,13 +125,13 @@ export function Action(props: Props) {
         class={props.confirm ? "danger" : props.primary ? "primary" : ""}
         aria-label={props.label}
         onClick={() => {
-          props.onEdit?.();
-          setOpen(true);
+          props.onOpen?.();
+          setOpened(props);
         }}
       >
         {props.text ?? props.label}
       </button>
-      {open && <Dialog {...props} close={() => setOpen(false)} />}
+      {opened && <Dialog {...(props.live ? props : opened)} close={() => setOpened(undefined)} />}
     </>
   );
 }
@@ -143,7 +174,9 @@ export function Choice({
       {label}
       <select ref={box} {...select}>
         {entries.map(([value, text]) => (
-          <option value={value}>{text}</option>
+          <option key={value} value={value}>
+            {text}
+          </option>
         ))}
       </select>
     </label>

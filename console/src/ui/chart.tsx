@@ -86,6 +86,14 @@ const spanOf = (first: number, last: number | undefined, least: number): [number
   last ?? first,
 ];
 
+/** The indexes of the values that get a dot: those that no line reaches, or all of a few. */
+const dotted = (values: ArrayLike<number | null | undefined>) =>
+  Array.from(values, (_, i) => i).filter(
+    (i) =>
+      values[i] != null &&
+      (values.length < POINTS_BELOW || (values[i - 1] == null && values[i + 1] == null)),
+  );
+
 /** The caption has the values under the pointer, or the last ones. */
 export function LineChart({ title, times, series, format = short, utc, span = 1000 }: Props) {
   const box = useRef<HTMLDivElement>(null);
@@ -98,7 +106,7 @@ export function LineChart({ title, times, series, format = short, utc, span = 10
       stroke: colourOf(element, COLOURS[i] ?? "dim"),
       fill: series.length === 1 ? "#6ba3ee22" : undefined,
       width: 1.5,
-      points: { show: (u: uPlot) => u.data[0].length < POINTS_BELOW, size: 4 },
+      points: { show: false, size: 4, filter: (u: uPlot) => dotted(u.data[i + 1] ?? []) },
     }));
     const options: uPlot.Options = {
       ...frameFor(element, utc, format),

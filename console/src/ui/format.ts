@@ -24,6 +24,9 @@ export function duration(ms?: number) {
   return `${count(Math.round(ms / length))} ${unit}`;
 }
 
+/** For a field with a date and a time. Without `max`, its year takes six digits. */
+export const TIME_FIELD = { type: "datetime-local", step: 1, max: "9999-12-31T23:59:59" } as const;
+
 /** 2026-01-31 10:15:00.000, in UTC or in the browser's zone. */
 export function formatTime(time: string | number, utc?: string) {
   const date = new Date(time);

@@ -1,6 +1,7 @@
 // Fields for a place in a topic's partitions, as trimming and resetting ask for it.
 import { useState } from "preact/hooks";
 import { Choice, Field, type Values } from "./action";
+import { TIME_FIELD } from "./format";
 
 export function PlaceFields({ label, kinds }: { label: string; kinds: Record<string, string> }) {
   const [kind, setKind] = useState(Object.keys(kinds)[0]);
@@ -13,9 +14,7 @@ export function PlaceFields({ label, kinds }: { label: string; kinds: Record<str
         onChange={(event) => setKind(event.currentTarget.value)}
       />
       {kind === "offset" && <Field label="Offset" name="offset" type="number" min={0} required />}
-      {kind === "time" && (
-        <Field label="Local time" name="time" type="datetime-local" step={1} required />
-      )}
+      {kind === "time" && <Field label="Local time" name="time" {...TIME_FIELD} required />}
       <Field label="Partition" name="partition" type="number" min={0} placeholder="all" />
     </>
   );

@@ -1,4 +1,4 @@
-// Times and sizes as people type them, and as settings have them. -1 is no limit.
+// Times and sizes of settings, for people. -1 is no limit.
 import { mistake } from "../api/call";
 
 export interface Scale {
@@ -39,12 +39,12 @@ export function exactly(value: string, { units, unlimited }: Scale) {
   return `${n / BigInt(one)} ${unit}`;
 }
 
-/** A number without a unit is refused: 7 could be days or milliseconds. */
-export function parsed(typed: string, { units, unlimited, example }: Scale) {
-  const text = typed.trim().toLowerCase();
-  if (text === unlimited || text === "-1") return "-1";
-  const [, whole, fraction = "", name] = /^(\d+)(?:\.(\d+))?\s*([a-z]+)$/.exec(text) ?? [];
-  const one = Object.entries(units).find(([unit]) => unit.toLowerCase() === name)?.[1];
-  if (!one) throw mistake(`"${typed}" is not valid. Use a value such as ${example}.`);
-  return `${(BigInt(whole + fraction) * BigInt(one)) / 10n ** BigInt(fraction.length)}`;
+/**
+ * The broker reads the amount, as it does for the commands. Only a number without a unit is not
+ * sent: whoever types 7 for a retention does not mean milliseconds.
+ */
+export function amountOf(typed: string, { unlimited, example }: Scale): string {
+  const text = typed.trim();
+  if (/^\+?[\d.]+$/.test(text)) throw mistake(`"${text}" needs a unit, as in ${example}.`);
+  return text.toLowerCase() === unlimited ? "-1" : text;
 }
