@@ -5,11 +5,14 @@ import json
 import random
 import signal
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 from kit import Broker, free_port, main, parse, same, scenario, try_rollway
 from kit.daemon import ApacheKafka
-from kit.programs import Programs
+from kit.logs import Web
+from kit.programs import Program, Programs
 from kit.web import call
 
 cache = parse("program", "cache").cache
@@ -145,11 +148,73 @@ def mirror(broker, p):
         assert "7654321" in target.rollway("topic", "describe", copy, "-c", "--json")
 
 
+def check_dead_letters(broker: Web, p: Programs, start: Callable[[], Program], letters: str,
+                       reason: str) -> None:
+    """The program fails on the one record of `orders`. The command and the console's calls then
+    read its dead letter alike, and send the same record back."""
+    fields = ("-f", r"%p %d %k %v %h{%k=%v,}\n")
+    p.rollway("topic", "create", "orders", letters, "-p", 3)
+    p.rollway("produce", "orders", "-p", 2, "-K", ":", "-H", "trace:7", stdin="k:not JSON\n")
+    original, = p.read("orders", *fields)
+    program = start()
+    p.until(lambda: p.read(letters), "a dead letter is written")
+    program.kill()
+    same([letters], [t["topic"] for t in json.loads(p.rollway("dlq", "list", "--json"))])
+    shown = json.loads(p.rollway("dlq", "show", letters, "--json"))
+    same(["orders", 2, 0], [shown["source"][key] for key in ("topic", "partition", "offset")])
+    assert reason in shown["reason"], shown
+
+    def ask(method: str, **request: object) -> Any:
+        status, answer = broker.call(f"/rollway.v1.BrokerService/{method}", json.dumps(request),
+                                     {"Content-Type": "application/json"})
+        same(200, status, answer)
+        return json.loads(answer)
+
+    letter, = ask("Read", topic=letters, decode=True)["records"]
+    same(shown["reason"], letter["deadLetter"]["reason"])
+    replay, = ask("Read", topic=letters, replay=True)["replays"]
+    ask("Produce", topic=replay["topic"], partition=replay["partition"], records=[replay["record"]])
+    p.rollway("dlq", "replay", letters, "--progress", Path(broker.dir, "progress"))
+    _, by_calls, by_command = p.read("orders", *fields)
+    same(by_command, by_calls)
+    same(["2", *original.split()[2:-1], "trace=7,rollway.dlq.replayed=1,"],
+         [by_command.split()[0], *by_command.split()[2:]])
+
+
+def spring_letters(broker: Web, p: Programs) -> None:
+    """dead letters that Spring Kafka has written are shown and replayed"""
+    source = Path(__file__).parent / "spring/FailingListener.java"
+    command = *JAVA, "-cp", f"{cache}/spring/libs/*", source, p.broker, "orders"
+    check_dead_letters(broker, p, lambda: p.start(*command), "orders-dlt", "card declined")
+
+
+def connect_letters(broker: Web, p: Programs) -> None:
+    """dead letters that Kafka Connect has written are shown and replayed"""
+
+    def start() -> Program:
+        port = free_port()
+        worker = start_connect(p, "cli.ConnectDistributed", Path(broker.dir, "worker"), {
+            "bootstrap.servers": p.broker, "listeners": f"http://127.0.0.1:{port}",
+            "group.id": "workers",
+            "key.converter": "org.apache.kafka.connect.storage.StringConverter",
+            "value.converter": "org.apache.kafka.connect.json.JsonConverter",
+            **{f"{store}.storage.topic": f"connect-{store}" for store in STORES}})
+        config = {"connector.class": "FileStreamSink", "file": f"{broker.dir}/sink",
+                  "topics": "orders", "errors.tolerance": "all",
+                  "errors.deadletterqueue.topic.name": "orders-dlq",
+                  "errors.deadletterqueue.context.headers.enable": "true"}
+        p.until(lambda: rest(port, "connectors/sink/config", config), "the sink is accepted")
+        return worker
+
+    check_dead_letters(broker, p, start, "orders-dlq", "serialization error")
+
+
 def with_own_broker(function):
-    with Broker() as broker, Programs(broker.address) as programs:
+    with (Web if function in LETTERS else Broker)() as broker, Programs(broker.address) as programs:
         function(broker, programs)
 
 
-for each in streams, connect, mirror:
+LETTERS = spring_letters, connect_letters
+for each in streams, connect, mirror, *LETTERS:
     scenario(each.__doc__, each)(with_own_broker)
 main()
