@@ -230,6 +230,7 @@ export const tests = {
     assert.equal(withFilter(`a OR b | ${extract}`, "n", "5"), `(a OR b) n:="5" | ${extract}`);
     for (const [typed, rule] of [
       ["", "_time:5m"],
+      ["id:in(a _time:1h | fields id) | limit 5", "id:in(a _time:1h | fields id) _time:5m"],
       ['"_time:1h"', '"_time:1h" _time:5m'],
       ["a _time:1h | sort by n | limit 5", "a _time:1h"],
       ["a _time:2026-01-31 10:15+01:00", "a _time:5m"],

@@ -91,8 +91,12 @@ export function highlighter(query: string) {
 }
 
 const TIME_VALUE = /[[(][^\])]*[\])]|"[^"]*"|[^\s)]+(?: \d\d?:[^\s)]+)?(?: UTC)?/;
-/** Matches quoted text too, so that a filter inside of it is passed over. */
-const TIME_TERM = new RegExp(`${QUOTED.source}|-?\\b_time:[<>=]* *(?:${TIME_VALUE.source})`, "g");
+const SUBQUERY = /\bin\((?:[^()|]|\([^()]*\))*\|(?:[^()]|\([^()]*\))*\)/;
+/** Matches quoted text and subqueries too, so that a filter inside of them is passed over. */
+const TIME_TERM = new RegExp(
+  `${QUOTED.source}|${SUBQUERY.source}|-?\\b_time:[<>=]* *(?:${TIME_VALUE.source})`,
+  "g",
+);
 
 const isTimeTerm = (text: string) => /^-?_time:/.test(text);
 
