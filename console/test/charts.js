@@ -42,7 +42,7 @@ test("charts: a burst is a spike, silence is zero, and a bucket opens", async (p
   await page.locator(".groups tr", { hasText: "burst" }).getByTitle("of this time").click();
   await status(page, /^40 shown/);
   await page.goBack();
-  await button(page, "calm").first().click();
+  await button(page.locator(".groups"), "calm").first().click();
   await status(page, /^1 shown/);
 });
 
@@ -67,7 +67,7 @@ test("charts: counts and clicks take extract and filter into account", async (pa
   await open(page, { q: slow });
   await matches(page, "100 matches");
   await open(page, { q: `${slow} | count by ms` });
-  await button(page, "950").click();
+  await button(page.locator(".groups"), "950").click();
   await status(page, /^1 shown/);
   await matches(page, "1 match");
   await page.route("**/search", () => {});

@@ -58,6 +58,7 @@ function linesOf({ results, period, view }: Props, { time, by }: Group, name?: s
 export function Groups(props: Props) {
   const { results, view, go } = props;
   const groups = results.groups.slice(0, Number(view.limit));
+  const lacksStep = !!groups[0]?.time && !results.cost?.step_ms; // it may follow the groups
   const cut = `the chart has only the first ${count(ROWS_MAX)} groups: use longer buckets`;
   const keys = Object.keys(groups[0]?.by ?? {});
   const stats = Object.keys(groups[0]?.stats ?? {});
@@ -85,6 +86,7 @@ export function Groups(props: Props) {
                 <td>
                   <button
                     title="Show the records of this time"
+                    disabled={lacksStep}
                     onClick={() => go(linesOf(props, group))}
                   >
                     {formatTime(group.time, view.utc)}
@@ -95,6 +97,7 @@ export function Groups(props: Props) {
                 <td>
                   <button
                     title="Show the records with this value"
+                    disabled={lacksStep}
                     onClick={() => go(linesOf(props, group, name))}
                   >
                     {printable(group.by[name] || "(none)")}
