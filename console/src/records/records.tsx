@@ -276,9 +276,9 @@ function Found({ detail, run, keys }: Omit<ListProps, "partitions"> & { run: num
   // Words are looked for in the bytes of a key, which do not spell a binary number.
   const meant = /^\d+$/.test(q.trim()) ? `${q} OR _key:=${q.trim()}` : q;
   const [filters, pipes] = split(meant);
-  const query = partition
-    ? `(${filters}) _partition:>=${partition} _partition:<=${partition} ${pipes}`
-    : meant;
+  // A filter on the partition also keeps out the lines that routes have stored in other topics.
+  const place = partition ? `_partition:>=${partition} _partition:<=${partition}` : "_partition:>=0";
+  const query = `(${filters}) ${place} ${pipes}`;
   const { groups, state, error, cost, warning, ...results } = useResults(
     { query, topic, limit: `${FOUND_MAX}`, ...(from === "live" && { follow: "1" }) },
     run,
