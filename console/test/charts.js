@@ -96,6 +96,28 @@ test("charts: a _time filter ends a zoom, and its link has the same result later
   await matches(page, "2 matches");
 });
 
+test("charts: a period that is chosen replaces a _time filter that ends now", async (page) => {
+  await broker.send("windows", [line(Date.now() - 3 * MINUTE, "a"), line(BEGIN, "old")]);
+  await open(page, { q: "topic:windows _time:10m", range: "1h", utc: "1" });
+  await status(page, /^1 shown/);
+  await page.keyboard.press("z");
+  await field(page, "From").fill(new Date(BEGIN - MINUTE).toISOString().slice(0, 16));
+  await button(page.getByRole("search"), "Search").click();
+  await status(page, /^2 shown/);
+  assert.equal(await field(page, "Query").inputValue(), "topic:windows");
+});
+
+test("routes: the Records tab has a topic's own lines, and Search has all", async (page) => {
+  broker.run("topic", "create", "front", "kept");
+  broker.run("topic", "routes", "front", "service:b -> kept");
+  await broker.send("front", [line(Date.now(), "a"), line(Date.now(), "b")]);
+  await open(page, { page: "topics", topic: "front", q: "served" });
+  await status(page, /^1 found/);
+  await page.getByText("Routes store some lines in other topics").waitFor();
+  await page.getByRole("link", { name: "Open in Search" }).click();
+  await status(page, /^2 shown/);
+});
+
 test("charts: a time that is typed into From is that time", async (page) => {
   await open(page, { range: minutes(5), utc: "1" });
   await field(page, "From").focus();

@@ -44,12 +44,12 @@ const char *rw_acl_doubt(const struct rw_acl *acl)
     struct rw_str who = acl->principal;
     const bool is_every = acl->pattern == RW_ACL_LITERAL && rw_str_is(acl->name, "*");
     (void)rw_text_cut(&who, ':');
+    if (has_blank_edge(acl->name) || has_blank_edge(who))
+        return BLANK_EDGE;
     if (!is_every && has_star(acl->name))
         return INNER_STAR;
     if (!rw_acl_hosts(acl->host, &hosts))
         return "its host is not an IP address, and host names are not resolved";
-    if (has_blank_edge(acl->name) || has_blank_edge(who))
-        return BLANK_EDGE;
     if (who.n > 1 && has_star(who))
         return "the * in its principal is a literal character, not a wildcard";
     return rw_principal_problem(acl->principal);

@@ -93,7 +93,7 @@ def is_quick(test: Job) -> bool:
 
 def can_race(test: Job) -> bool:
     """A unit test in which nothing can start a thread has no race."""
-    threaded = r"(os|broker|client|logger|log|lib)/|(cluster/failover|search threads)$"
+    threaded = r"(os|broker|client|logger|log|lib)/|(cluster/failover|search threads|rpc/http2)$"
     if "plain" in test.suites or not re.match(threaded, test.name):
         return False
     program = test.command[0].replace(TSAN.path, PLAIN.path)

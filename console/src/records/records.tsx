@@ -277,7 +277,9 @@ function Found({ detail, run, keys }: Omit<ListProps, "partitions"> & { run: num
   const meant = /^\d+$/.test(q.trim()) ? `${q} OR _key:=${q.trim()}` : q;
   const [filters, pipes] = split(meant);
   // A filter on the partition also keeps out the lines that routes have stored in other topics.
-  const place = partition ? `_partition:>=${partition} _partition:<=${partition}` : "_partition:>=0";
+  const place = partition
+    ? `_partition:>=${partition} _partition:<=${partition}`
+    : "_partition:>=0";
   const query = `(${filters}) ${place} ${pipes}`;
   const { groups, state, error, cost, warning, ...results } = useResults(
     { query, topic, limit: `${FOUND_MAX}`, ...(from === "live" && { follow: "1" }) },
@@ -314,6 +316,9 @@ function Found({ detail, run, keys }: Omit<ListProps, "partitions"> & { run: num
     <>
       <Problems problems={state === "failed" ? [error ?? ""] : []} />
       <Caveat text={warning} />
+      {detail.settings.some(({ name, value }) => name === "rollway.routes" && value) && (
+        <Caveat text='Routes store some lines in other topics. "Open in Search" finds those too.' />
+      )}
       <div class="tools">
         <span role="status" class="dim" aria-live={state === "live" ? "off" : "polite"}>
           {summary}

@@ -104,18 +104,25 @@ const isTimeTerm = (text: string) => /^-?_time:/.test(text);
 export const timeTermsOf = (query: string): string[] =>
   (split(query)[0].match(TIME_TERM) ?? []).filter(isTimeTerm);
 
-function withoutTimeTerms(query: string): string {
+/** Such as _time:15m, which ends now. */
+const isWindow = (term: string) => /^_time:(\d[\d.]*[a-z]+)+$/i.test(term);
+
+/** The filters without those on `_time`, or without some of these. */
+function withoutTimeTerms(query: string, isDropped = isTimeTerm): string {
   const [filters] = split(query);
   const isPlain = !/\b(and|or|not)\b|[(|&]/i.test(filters.replace(TIME_TERM, ""));
-  const rest = filters.replace(TIME_TERM, (text) =>
-    !isTimeTerm(text) ? text : isPlain ? "" : "*",
-  );
+  const rest = filters.replace(TIME_TERM, (text) => (!isDropped(text) ? text : isPlain ? "" : "*"));
   return rest.trim() || "*";
 }
 
+export const withoutWindow = (query: string): string =>
+  timeTermsOf(query).some(isWindow)
+    ? joined(withoutTimeTerms(query, isWindow), pipesOf(query))
+    : query;
+
 /** A rule counts lines in one window that ends now. This drops what does not fit that. */
 export function ruleQuery(query: string): string {
-  const window = timeTermsOf(query).find((term) => /^_time:(\d[\d.]*[a-z]+)+$/i.test(term));
+  const window = timeTermsOf(query).find(isWindow);
   const [grouping, ...rest] = stagesOf(query)[1];
   const timeless = grouping
     ?.replace(/,?\s*\b_time:[^\s,)]+(?:\s+offset\s+[^\s,)]+)?/i, "")

@@ -1,6 +1,6 @@
 // Everything that the page shows follows from a View, and the View is the URL.
 import { type Address, hrefOf, readAddress, replace, useAddress, visit } from "../address";
-import { timeTermsOf } from "./query";
+import { timeTermsOf, withoutWindow } from "./query";
 
 const DEFAULTS = {
   q: "",
@@ -90,6 +90,8 @@ const navigate: Navigate = (change) => {
   const isNew = (term: string) => !timeTermsOf(old.q).includes(term);
   if (timeTermsOf(next.q).some(isNew) && next.range === old.range && !RANGES.has(old.range))
     next.range = DEFAULTS.range;
+  // And a period that is new replaces a filter such as _time:15m, which would cut it short.
+  else if (next.range !== old.range && !RANGES.has(next.range)) next.q = withoutWindow(next.q);
   const isNewSearch = next.q !== old.q || next.range !== old.range;
   (isNewSearch ? visit : replace)(addressOf(next));
 };

@@ -27,6 +27,7 @@ export function useHeld<T>(value: T, isLive: boolean, selector: string) {
   wasLive.current = isLive;
   const control: JSX.Element | false = isLive && (
     <>
+      {isPaused && <span class="dim">Paused</span>}
       {kept.current !== value && !isPaused && <span class="dim">Held while you read</span>}
       <button aria-pressed={isPaused} onClick={() => setPaused(!isPaused)}>
         Pause
