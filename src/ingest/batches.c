@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/varint.h"
 #include "batch/built.h"
+#include "ingest/destination.h"
 #include "ingest/formats.h"
 #include "ingest/ignore.h"
 #include "ingest/join.h"
@@ -364,83 +365,6 @@ bool rw_ingest_reject(struct rw_ingest *in, const char *why)
     return false;
 }
 
-/* ---- masks ---- */
-
-/* Of the topic that the entry goes to. NULL: it has no masks, or there is no memory. */
-static struct rw_masker *masker_of(struct rw_ingest *in)
-{
-    if (!in->to)
-        return in->masker;
-    const struct rw_masks *masks = rw_ingest_options_of(in, in->to)->masks;
-    struct rw_masker **masker = &in->outputs[in->to].masker;
-    if (masks && !*masker && (*masker = rw_alloc(sizeof(**masker))))
-        rw_masker_init(*masker, masks, false);
-    in->batches.failed |= masks && !*masker;
-    return *masker;
-}
-
-static bool is_topic_known(const struct rw_ingest *in)
-{
-    return !in->router || in->reading == RW_INGEST_REPEATED;
-}
-
-struct rw_str rw_ingest_mask_early(struct rw_ingest *in, struct rw_str text, struct rw_buf *out)
-{
-    if (!is_topic_known(in)) {
-        in->reading = RW_INGEST_IN_PARTS;
-        in->unmasked = text;
-        return text;
-    }
-    struct rw_masker *masker = masker_of(in);
-    const int rc = masker ? rw_mask_text(masker, &text, out) : 0;
-    if (rc == RW_E_RECORD)
-        in->why_unchecked = masker->why;
-    in->batches.failed |= rc < 0 && rc != RW_E_RECORD;
-    return text;
-}
-
-bool rw_ingest_masks_column(struct rw_ingest *in, struct rw_str name)
-{
-    if (!is_topic_known(in)) {
-        in->reading = RW_INGEST_IN_COLUMNS;
-        return false;
-    }
-    struct rw_masker *masker = masker_of(in);
-    return masker && rw_mask_has_field(masker, name);
-}
-
-static bool has_missed_masks(struct rw_ingest *in)
-{
-    struct rw_masker *masker = in->reading == RW_INGEST_WHOLE ? NULL : masker_of(in);
-    if (!masker || in->reading == RW_INGEST_IN_COLUMNS)
-        return masker != NULL;
-    struct rw_buf masked = {0};
-    const bool has = rw_mask_text(masker, &in->unmasked, &masked) != 0;
-    rw_buf_deinit(&masked);
-    return has;
-}
-
-bool rw_ingest_must_repeat(struct rw_ingest *in)
-{
-    in->reading = in->reading == RW_INGEST_TO_REPEAT ? RW_INGEST_REPEATED : RW_INGEST_WHOLE;
-    return in->reading == RW_INGEST_REPEATED;
-}
-
-/* False: the record is not to be stored. */
-static bool apply_masks(struct rw_ingest *in, struct rw_masker *masker, struct rw_record *record)
-{
-    if (in->is_piece)
-        return rw_ingest_reject(in, RW_MASK_PIECE);
-    masker->are_marks_read = in->masker && in->masker->are_marks_read;
-    const int rc = in->headers.failed ? RW_E_NOMEM : rw_mask_record(masker, record);
-    if (rc == RW_E_RECORD)
-        return rw_ingest_reject(in, masker->why);
-    in->batches.failed |= rc < 0;
-    return rc >= 0;
-}
-
-/* ---- routes ---- */
-
 /* Of the headers that are pushed. The copies stay behind them until more are pushed. */
 static struct rw_record record_of(struct rw_ingest *in, struct rw_str line)
 {
@@ -452,39 +376,6 @@ static struct rw_record record_of(struct rw_ingest *in, struct rw_str line)
                                      .headers = rw_slice(in->headers.p, in->headers.n)};
     in->headers.n = own;
     return record;
-}
-
-/* To store the line in another topic could show it to the wrong readers, and to reject it would
- * lose it. So the sender is asked to keep the whole request, and to try again. */
-static bool may_go_to_topic(struct rw_ingest *in)
-{
-    const struct rw_ingest_options *o = rw_ingest_options_of(in, in->to);
-    const bool is_denied = in->denied >> in->to & 1;
-    if (is_denied && in->rejects_denied)
-        return rw_ingest_reject(in, "its sender may not write to the topic of its route");
-    if (is_denied || o->refusal)
-        rw_err_set(&in->err, RW_E_AGAIN, "nothing was stored, because a line %s topic '%.*s': %s",
-                   in->to ? "is routed to" : "stays in", o->topic.n, o->topic.p,
-                   is_denied ? "the sender may not write to it; grant Write on it" : o->refusal);
-    return !in->err.code;
-}
-
-/* Sets in->to. False: the entry is not to be added, at least not as it was read. */
-static bool choose_topic(struct rw_ingest *in, struct rw_str line)
-{
-    struct rw_route_choice choice;
-    const struct rw_record record = record_of(in, line);
-    const struct rw_route_hints hints = {in->body, in->text_level};
-    if (in->headers.failed || rw_router_choose(in->router, &record, hints, &choice)) {
-        in->batches.failed = true;
-        return false;
-    }
-    in->to = choice.topic;
-    if (!may_go_to_topic(in))
-        return false;
-    if (has_missed_masks(in))
-        in->reading = RW_INGEST_TO_REPEAT;
-    return in->reading != RW_INGEST_TO_REPEAT;
 }
 
 /* First, so that no label of the sender's hides it. */
@@ -500,8 +391,6 @@ static void label_as_routed(struct rw_ingest *in, struct rw_record *record)
     record->headers = rw_slice(room->p, room->n);
     record->headers_count++;
 }
-
-/* ---- adding ---- */
 
 /* The record's headers then lie in `room`. */
 static void wrap_line(struct rw_ingest *in, struct rw_record *record, struct rw_buf *room)
@@ -520,10 +409,9 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
                        struct rw_buf *room)
 {
     const struct rw_ingest_options *o = rw_ingest_options_of(in, in->to);
-    struct rw_masker *masker = masker_of(in);
     struct rw_record record = record_of(in, line);
     record.timestamp = time_ms;
-    if (masker && !apply_masks(in, masker, &record))
+    if ((in->masker || in->to) && !rw_ingest_apply_masks(in, &record))
         return false;
     if (in->to)
         label_as_routed(in, &record);
@@ -564,7 +452,8 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     if (added && in->options.ignored_fields.n > 0 &&
         !(line = rw_ingest_clean_line(in, line, &clean)).p)
         added = rw_ingest_reject(in, RW_INGEST_FIELD_BY_PLACE);
-    added = added && (is_topic_known(in) || choose_topic(in, line)) &&
+    added = added &&
+            (rw_ingest_knows_topic(in) || rw_ingest_choose_topic(in, record_of(in, line))) &&
             add_record(in, push_time(in, time_ns), line, &wrapped);
     if (in->reading != RW_INGEST_TO_REPEAT)
         in->is_piece = false;
@@ -587,7 +476,7 @@ void rw_ingest_route_record(struct rw_ingest *in, const struct rw_record *record
     if (record->headers.n > 0)
         rw_buf_add(&in->headers, record->headers.p, record->headers.n);
     in->n_headers += record->headers_count;
-    if (choose_topic(in, line))
+    if (rw_ingest_choose_topic(in, record_of(in, line)))
         add_record(in, push_time(in, record->timestamp * NS_PER_MS), line, NULL);
     rw_ingest_pop(in, mark);
 }
