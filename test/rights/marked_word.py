@@ -79,6 +79,8 @@ topic describe --all TOPIC
 topic create TOPIC
 topic alter TOPIC --set retention.ms=1
 topic add-partitions TOPIC --num 1
+topic routes TOPIC
+topic routes TOPIC "* -> mine"
 topic trim TOPIC --offset end --yes
 topic give-up TOPIC --partition 0 --offsets 0-1 --yes
 group list
@@ -166,7 +168,7 @@ ROUTES = {
     ],
     "ingest/elasticsearch.c": [(".*", False, None, {})],  # fixed answers
     "registry/routes.c": [],  # by the registry's own table
-    "grpc/json_route.c": [],  # by the table of methods
+    "grpc/http1_route.c": [],  # by the table of methods
 }
 SHOWING_METHODS = {"Read": TOPICS, "Consume": TOPICS, "Search": SEARCHED}
 

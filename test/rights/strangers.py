@@ -184,6 +184,8 @@ def try_routes(b):
         statuses = {b.status(path), b.status(path, {})} - {405}
         if path in PROBES or file == "query/console.c":
             assert 401 not in statuses, path
+        elif path.startswith("/grpc.health.v1."):  # a probe, which only gRPC reaches
+            same({415}, statuses, path)
         elif file == "http/sign_in.c":  # see test/login/sign_in.py
             same({200 if path == "/session" else 403}, statuses, path)
         elif path.startswith("/metrics") and not b.closed:
