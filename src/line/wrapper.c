@@ -111,7 +111,7 @@ static inline __attribute__((always_inline)) uint64_t bits_of_ending(char a, cha
 
 static inline __attribute__((always_inline)) uint64_t bits_of_name(struct rw_str name)
 {
-    return bits_of_ending(name.n > 2 ? name.p[name.n - 3] : '"', name.p[name.n - 2],
+    return bits_of_ending((char)(name.n > 2 ? name.p[name.n - 3] : '"'), name.p[name.n - 2],
                           name.p[name.n - 1]);
 }
 
